@@ -9,9 +9,10 @@ import random
 import sqlite3
 import threading
 
+import pytest
 from harness.clients import Client, cluster
 from harness.importing import command
-from harness.nodes import PATIENCE_SECONDS, await_equal, await_settled, eventually
+from harness.nodes import PATIENCE_SECONDS, await_equal, await_settled, eventually, executable, run
 from test_owners import moment
 
 COUNT = 30_000
@@ -196,3 +197,30 @@ def test_an_undo_checks_all_pages_at_once_only_if_it_can():
         assert [answer.get("past_known") for answer in answers] == [True, None]
         assert job(nodes[0], "undo", "--to", then)["updated"] == 3_000
         assert job(nodes[1], "undo", "--to", then, "--yes")["updated"] == 3_000
+
+
+@pytest.mark.parametrize("is_noted", [True, False], ids=["noted", "older than the notes"])
+def test_an_undo_writes_nothing_if_a_merge_under_the_own_name_hides_a_write(is_noted):
+    """Such is a correction, or a write of this node that comes back. The record is on the second page."""
+    with cluster(2, DECLARATIONS) as nodes:
+        node, peer = nodes
+        job(node, "import", text=orders(1_500) + "last,customer 1,1,1,note\n")
+        await_settled(nodes)
+        node.stop()
+        peer.ask("PATCH", "/api/orders/last", {"amount": 2})
+        then = moment()
+        peer.ask("PATCH", "/api/orders/last", {"amount": 3})
+        node.start_ready()
+        await_settled(nodes)
+        update_by_sql(node)
+        history, notes = '"acs_history:orders"', '"acs_history:orders:notes"'
+        sql(node, f"UPDATE {history} SET origin = (SELECT origin FROM {history} ORDER BY place)")
+        if not is_noted:
+            sql(node, f"DELETE FROM {notes} WHERE place > 0")
+            sql(node, f"UPDATE {notes} SET at = (SELECT max(at) FROM {history})")
+        else:
+            merge = f"SELECT place, at, 0, 0, NULL FROM {history} WHERE id = 'last' ORDER BY place LIMIT 1 OFFSET 1"
+            sql(node, f"REPLACE INTO {notes} {merge}")
+        undo = ["undo", "--collection", "orders", "--to", then, "--yes", "--url", node.url]
+        run(executable(), *undo, statuses=(1,))
+        assert sql(node, "SELECT count(*) FROM orders WHERE quantity = 2") == 1_501

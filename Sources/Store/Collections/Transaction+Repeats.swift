@@ -119,8 +119,13 @@ private struct Corrector: RepeatCorrector {
 
     mutating func store(correction: EncodedRow, over old: StoredRow) throws(StoreError) {
         if !Conflict.isKey(correction.key) { corrected.insert(correction.key) }
-        transaction.continuesVersion = merged.contains(correction.key) && !correction.header.isDeleted
-        defer { transaction.continuesVersion = false }
+        let news: [Stamp] = SeenWrites(old.encoded.record).unseen(correction.record?.stamps ?? [])
+        if merged.contains(correction.key), !correction.header.isDeleted {
+            transaction.historyStep = .continuing
+        } else if news.contains(where: { [nodeID] in $0.origin != nodeID }) {
+            transaction.historyStep = .merging
+        }
+        defer { transaction.historyStep = .ordinary }
         try transaction.writeLocal(correction, over: old)
     }
 

@@ -64,8 +64,7 @@ final class HistoryReader {
         var (versions, bytes, isFull): ([RecordVersion], Int, Bool) = ([], 0, false)
         var (place, end): (Int64?, Int64) = (cursor, .max)
         // The entries of release 0.4.0 keep the times that it has shown.
-        let notedSince: Int64 = try reader.connection.integer(
-            "SELECT at FROM \(HistoryTables.notes(of: collection)) WHERE place = 0")
+        let notedSince: Int64 = try startOfNotes()
         // States that no reader tells apart are one version, with the name of the last.
         var (name, isSure): (UInt64?, Bool) = (nil, true)
         var tombstone: UserRecord?
@@ -121,6 +120,7 @@ final class HistoryReader {
             SELECT coalesce((SELECT place FROM \(HistoryTables.notes(of: collection)) JOIN \(table) USING (place, at)
               WHERE place > \(place) AND caught_up >= \(time) ORDER BY place LIMIT 1), \(Int64.max))
             """)
+        let notedSince: Int64 = try startOfNotes()
         var (all, bytes): ([PastRecord], Int) = ([], 0)
         func add(_ key: RowKey) throws(StoreError) {
             var (then, writer): (UserRecord?, NodeID?) = (nil, nil)
@@ -128,10 +128,12 @@ final class HistoryReader {
             var undated: [NodeID: Int64] = [:]
             var doubt = PastDoubt(of: fields, at: time)
             var latest: EncodedRow??
+            var hasMerge: Bool = false
             let shown: EncodedRow? = try changes(of: key) { change in
                 if latest == nil { latest = .some(change.after) }
                 guard change.place > place else { return false }
                 include(change.part(upTo: time))
+                if change.origin != node || !(change.isOwn ?? (change.arrival > notedSince)) { hasMerge = true }
                 if change.isUndatedDelete, change.origin != node { undated[change.origin] = change.arrival }
                 if let hidden = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) {
                     doubt.note(change, hiding: hidden)
@@ -139,6 +141,8 @@ final class HistoryReader {
                 return true
             }
             include(shown?.record)
+            // Own writes hide nothing. `doubtfulRecords` relies on that, and has the same test for a merge.
+            if !hasMerge { doubt = PastDoubt(of: fields, at: time) }
             for (origin, arrival) in undated {
                 if try arrival - firstArrival(from: origin, after: place) < Self.catchUpMilliseconds { writer = origin }
             }
@@ -177,15 +181,21 @@ final class HistoryReader {
             """
             SELECT DISTINCT +id FROM \(HistoryTables.table(of: collection))
               LEFT JOIN \(HistoryTables.notes(of: collection)) USING (place, at)
-              WHERE place > ?1 AND (origin <> ?2 OR is_own = 0)
+              WHERE place > ?1 AND (origin <> ?2 OR NOT coalesce(is_own, at > ?3))
             """, on: reader.connection)
         try merged.bind([try reader.connection.lastPlace(in: collection, upTo: time), node.rawValue])
+        try merged.bind(try startOfNotes(), at: 3)
         var keys: [RowKey] = []
         while try merged.step() {
             guard keys.count < Self.pastPage.firstCount else { return nil }
             if let key = merged.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { keys.append(key) }
         }
         return keys
+    }
+
+    /// After this time, each merge that has this node as its origin has a note.
+    private func startOfNotes() throws(StoreError) -> Int64 {
+        try reader.connection.integer("SELECT at FROM \(HistoryTables.notes(of: collection)) WHERE place = 0")
     }
 
     private func firstArrival(from origin: NodeID, after place: Int64) throws(StoreError) -> Int64 {

@@ -3,13 +3,22 @@ internal import Transport
 
 /// The traces of overwritten values: history and conflicts.
 extension Transaction {
+    /// How a write enters the history.
+    enum HistoryStep {
+        case ordinary
+        /// A correction that brings a write of another node. Like a merge, it may hide one.
+        case merging
+        /// It belongs to the last step of its record.
+        case continuing
+    }
+
     /// The most conflicts of one collection that a node lists. Beyond that it rescues the records that lose.
     static let maxConflictCount: Int = 100_000
 
     /// Notes a change of a record. `origin`: `nil` for this node. Without `new`, the cluster has collected its delete.
     mutating func keepHistory(from old: EncodedRow?, to new: EncodedRow?, origin: NodeID?) throws(StoreError) {
         guard let key = (new ?? old)?.key, key.kind == .record, state.history.limits(of: key) != nil else { return }
-        guard !continuesVersion else { return }
+        guard historyStep != .continuing else { return }
         var (before, after): (EncodedRow?, UserRecord?) = (
             old?.record?.isDeleted == false ? old : nil, new?.record?.isDeleted == false ? new?.record : nil
         )
@@ -32,8 +41,9 @@ extension Transaction {
             return try state.history.noteOmission(of: key)
         }
         let note: HistoryTables.Note = HistoryTables.Note(
-            isOwn: origin == nil && new != nil, caughtUp: context.configuration.caughtUpTo(), tombstone: tombstone,
-            isNeeded: after == nil || origin == nodeID)
+            isOwn: origin == nil && new != nil && historyStep == .ordinary,
+            caughtUp: context.configuration.caughtUpTo(), tombstone: tombstone,
+            isNeeded: after == nil || origin == nodeID || historyStep == .merging)
         if after == nil { changes.hasDeleteInHistory = true }
         try state.history.note(replaced: before, of: key, by: origin ?? nodeID, at: wallReading.milliseconds, note)
     }

@@ -41,8 +41,8 @@ struct Transaction {
     var changes = Changes()
     var repeats = RepeatNews()
     var displacedVersions: [DisplacedVersion] = []
-    /// Whether the running write belongs to the last step of its record in the history.
-    var continuesVersion: Bool = false
+    /// Of the running write.
+    var historyStep: HistoryStep = .ordinary
     /// The wall time at which the running request arrived: see `WallReading.forWrite`.
     var arrival: Int64?
 
