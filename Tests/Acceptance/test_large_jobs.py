@@ -224,3 +224,31 @@ def test_an_undo_writes_nothing_if_a_merge_under_the_own_name_hides_a_write(is_n
         undo = ["undo", "--collection", "orders", "--to", then, "--yes", "--url", node.url]
         run(executable(), *undo, statuses=(1,))
         assert sql(node, "SELECT count(*) FROM orders WHERE quantity = 2") == 1_501
+
+
+def test_a_late_marker_of_a_drop_leaves_a_refilled_collection_its_indexes_and_keys():
+    with cluster(2, {"collections": {"orders": ORDERS | {"key": ["note"]}}}) as nodes:
+        node, late = nodes
+        await_settled(nodes)
+        all_indexes, count = sql(late, INDEXES), 3_000
+        node.ask("POST", "/api/orders?w=all", {"note": "old"})
+        late.stop()
+        job(node, "drop", "--yes", "--force")
+        node.stop()
+        late.start()
+        late.await_state("ready", path="/health/ready")
+        rows = "".join(f"own{number},{number % 3},tea {number}\n" for number in range(count))
+        job(late, "import", "--force", text="id,amount,note\n" + rows)
+        eventually("the import has its indexes", lambda: sql(late, INDEXES) == all_indexes)
+        node.start()
+        client = Client(late)
+
+        def is_right():
+            answer = client.get("/api/orders?amount=1&q=tea&limit=1&count=true")
+            assert answer.headers["X-Total-Count"] == str(count // 3)
+            client.expect(409, "POST /api/orders", {"note": "tea 7"})
+            return sizes(late, "orders") == [count] and sql(late, INDEXES) == all_indexes
+
+        eventually("the marker has come, and the indexes are back", is_right)
+        await_settled(nodes)
+        eventually("the indexes stay", is_right)
