@@ -25,13 +25,22 @@ class FileNodes(Ours):
         return f"http://{HOST}:{self._ports[0]}"
 
 
-def write_files(directory: Path) -> None:
-    """Writes the same products as CSV, as JSON lines, and as an SQLite database."""
-    [records] = Catalogue(ROW_COUNT).batches(ROW_COUNT)
-    rows = [{"id": key, **fields, "created_at": "2026-01-02 03:04:05"} for key, fields in records.items()]
-    (directory / "products.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    with (directory / "products.csv").open("w", newline="") as file:
+def products(has_random_ids: bool = False) -> list[dict[str, object]]:
+    [records] = Catalogue(ROW_COUNT, has_random_ids=has_random_ids).batches(ROW_COUNT)
+    return [{"id": key, **fields, "created_at": "2026-01-02 03:04:05"} for key, fields in records.items()]
+
+
+def write_csv(path: Path, rows: list[dict[str, object]]) -> None:
+    with path.open("w", newline="") as file:
         csv.writer(file).writerows([list(rows[0]), *(row.values() for row in rows)])
+
+
+def write_files(directory: Path) -> None:
+    """Writes the same products as CSV, as JSON lines, and as an SQLite database. Others have ids that need sorting."""
+    rows = products()
+    (directory / "products.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
+    write_csv(directory / "products.csv", rows)
+    write_csv(directory / "unsorted.csv", products(has_random_ids=True))
     with contextlib.closing(sqlite3.connect(directory / "products.db")) as database, database:
         database.execute(f"CREATE TABLE products ({', '.join(rows[0])})")
         database.executemany(f"INSERT INTO products VALUES (:{', :'.join(rows[0])})", rows)
@@ -46,6 +55,8 @@ def count_commands(program: str, url: str, directory: Path) -> Counts:
         "import JSON": ["import", f"{directory}/products.jsonl", *node],
         "import SQLite": ["import", f"{directory}/products.db", *node],
         "export CSV": ["export", "--format", "csv", *node],
+        # After the export, which would have these rows too.
+        "import unsorted CSV": ["import", f"{directory}/unsorted.csv", *node],
     }
     callgrind = ["valgrind", "--tool=callgrind", "--quiet", "--vgdb=no", f"--callgrind-out-file={directory}/profile"]
     counts: Counts = {}
