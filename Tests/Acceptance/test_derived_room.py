@@ -118,6 +118,25 @@ def test_a_full_node_with_search_drops(tmp_path):
         expect_room_after_drop(node)
 
 
+@pytest.mark.isolated
+def test_a_verification_costs_a_full_node_no_delete(tmp_path):
+    """It begins a second after the start, and keeps its snapshot for long while it reads long texts."""
+    with Node(tmp_path, "node") as node, files.on_disk(node, 48):
+        node.settings["collections"] = collections(search=True)
+        node.start_ready()
+        client, count = Client(node), 5_000
+        client.load("others", [{"id": f"o{number}", "text": "tea " * 100} for number in range(count)])
+        for number in range(190):
+            client.expect(201, f"PUT /api/notes/n{number}", {"text": "é" * 30_000})
+        node.stop()
+        node.database.with_name("database-ballast").unlink(missing_ok=True)
+        files.leave_free(node, 600 << 10)
+        node.start_ready()
+        end = time.monotonic() + 2.5
+        for number in itertools.takewhile(lambda _: time.monotonic() < end, range(count)):
+            client.expect(204, f"DELETE /api/others/o{number}")
+
+
 @pytest.mark.extended
 @pytest.mark.isolated
 @pytest.mark.parametrize(("sql_count", "keeps_search"), [(0, False), (1_200, True)])

@@ -53,10 +53,13 @@ extension Store {
         guard !files.isFrozen else { return false }
         let isCancelled = AtomicFlag()
         let claims: AtomicCount = writer.queue.vitals.logClaims
+        let running: AtomicCount = writer.queue.vitals.verifications
         let isOver: @Sendable () -> Bool = { [before = claims.value] in isCancelled.isSet || claims.value != before }
         let result: Result<([DerivedPart], Duration), StoreError>? = await withTaskCancellationHandler {
             try? await Blocking.run {
                 Result { () throws(StoreError) in
+                    running.add()
+                    defer { running.add(-1) }
                     let inspection = try Inspection(files, isCancelled: isOver) { (worked) throws(StoreError) in
                         guard !isOver() else { throw .cancelled }
                         Pace.block(after: worked)

@@ -295,7 +295,8 @@ final class WriterConnection {
         guard files.system.vfsName == nil, files.fault == nil, !isLogCut else { return }
         try? connection.transaction { () throws(StoreError) in
             let bytes: Int64 = connection.committedLogBytes
-            if bytes > 0, measureLog() > bytes { _ = Glibc.truncate(logPath, off_t(bytes)) }
+            // A log without commits is only measured, so that the next `prepare` empties it.
+            if measureLog() > bytes, bytes > 0 { _ = Glibc.truncate(logPath, off_t(bytes)) }
         }
     }
 

@@ -59,7 +59,7 @@ extension WriterCore {
     {
         switch remedy {
         case .emptyLog:
-            if !options.isPatient { database.vitals.logClaims.add() }
+            if !options.isPatient { database.vitals.claimLog() }
             if room == nil { database.checkpoint() } else { _ = database.emptyLogAfterQuickReads() }
         case .suspend(let suspects):
             guard (try? ForeignSchema.hasSuspects(database.connection)) == true else { return false }

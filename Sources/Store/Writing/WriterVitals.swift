@@ -15,6 +15,8 @@ final class WriterVitals: Sendable {
     let progress = AtomicCount()
     /// Grows when the writer needs the room of the log. A verification then gives up its snapshot.
     let logClaims = AtomicCount()
+    /// The verifications that run beside the writer.
+    let verifications: AtomicCount = AtomicCount()
     /// Grows when a transaction follows a commit of another program.
     let outsideCommits = AtomicCount()
     /// See `ReaderPool.awaitRunningReads`; `nil`: the store has no threads.
@@ -46,6 +48,17 @@ final class WriterVitals: Sendable {
 
     /// Whether the writer's thread has computed since the last call.
     func takeActivity() -> Bool { thread.update { $0?.look() == true } }
+
+    /// Makes the running verification give up its snapshot, and waits for that as for a lock. It may be busy with long texts.
+    func claimLog() {
+        logClaims.add()
+        for _ in 0..<Self.lockPauses.count where verifications.value > 0 {
+            // One may have begun just after the claim.
+            logClaims.add()
+            progress.add()
+            usleep(Self.lockPauses.microseconds)
+        }
+    }
 
     /// Counts the work and the waits of this connection as progress. The caller keeps `self` alive until `letGo`.
     func watch(_ connection: borrowing Connection) {
