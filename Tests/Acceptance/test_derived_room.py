@@ -2,6 +2,7 @@
 
 import contextlib
 import itertools
+import pathlib
 import time
 
 import pytest
@@ -124,16 +125,20 @@ def test_a_verification_costs_a_full_node_no_delete(tmp_path):
     with Node(tmp_path, "node") as node, files.on_disk(node, 48):
         node.settings["collections"] = collections(search=True)
         node.start_ready()
-        client, count = Client(node), 5_000
+        client, count = Client(node), 60
         client.load("others", [{"id": f"o{number}", "text": "tea " * 100} for number in range(count)])
-        for number in range(190):
+        for number in range(150):
             client.expect(201, f"PUT /api/notes/n{number}", {"text": "é" * 30_000})
         node.stop()
         node.database.with_name("database-ballast").unlink(missing_ok=True)
-        files.leave_free(node, 600 << 10)
+        files.leave_free(node, 300 << 10)
         node.start_ready()
-        end = time.monotonic() + 2.5
-        for number in itertools.takewhile(lambda _: time.monotonic() < end, range(count)):
+        # The start reads the records. The checks of pages and of tables each read the file, and that of search follows.
+        earlier_bytes, end = node.database.stat().st_size * 2.7, time.monotonic() + 10
+        counters = pathlib.Path(f"/proc/{node.process.pid}/io")
+        while int(counters.read_text().split()[1]) < earlier_bytes and time.monotonic() < end:
+            time.sleep(0.003)
+        for number in range(count):
             client.expect(204, f"DELETE /api/others/o{number}")
 
 
