@@ -111,10 +111,9 @@ final class WriterConnection {
             throw files.error(fault)
         }
         if files.isFrozen { throw .diskFull(path: files.path) }
-        if vitals.syncFailure.value != nil {
-            _ = emptyLogAfterQuickReads()
-            if let failure = vitals.syncFailure.value { throw failure }
-        }
+        // What is in the way now may be another fault than the one of that sync, such as a full disk.
+        if vitals.syncFailure.value != nil, !seemsLogCut, try !emptyLog() { _ = emptyLogAfterQuickReads() }
+        if let failure = vitals.syncFailure.value { throw failure }
         if let room { makeRoom(in: room) }
     }
 
@@ -315,8 +314,10 @@ final class WriterConnection {
         vitals.isLogLost.set(!connection.isLogIntact)
         guard !vitals.isLogLost.isSet else {
             connection.keepLogOnClose()
-            throw noteFailedSync(
-                .ioError(path: logPath, reason: "it cannot be read back; restart the node once the disk works"))
+            let error: StoreError = .ioError(
+                path: logPath, reason: "it cannot be read back; restart the node once the disk works")
+            vitals.unreportedFailure.value = error
+            throw error
         }
         guard try copyLog(emptiesLog: true) else { return false }
         // A power cut must not bring the old log back. Its pages before the gap would replace newer ones.
