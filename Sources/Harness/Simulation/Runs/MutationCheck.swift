@@ -71,7 +71,7 @@ package struct MutationCheck: Sendable {
         // All nodes lose power at once. Otherwise another node would still have the write.
         Scene(.sync, "crashes", .udp, nodes: 3, seconds: 120, store: .sqlite),
         Scene(
-            .syncedPromises, "unsynced", .udp, nodes: 2, seconds: 40, writes: 5, store: .sqlite,
+            .syncedPromises, "unsynced", .udp, nodes: 2, seconds: 120, writes: 5, store: .sqlite,
             rates: ["clock-boots": 6, "power-losses": 30]),
         Scene(.arrivalStamps, "hangs", .udp, nodes: 3, seconds: 90),
         Scene(.diskWatch, "hangs", .udp, nodes: 3, seconds: 90, writes: 5),
