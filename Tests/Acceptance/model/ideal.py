@@ -57,6 +57,9 @@ class Write:
     is_outside: bool
     # It was outside for longer than the retention of deletes, or is detached later.
     is_beyond: bool
+    node: str
+    # It is a repeat, and the nodes that have met its first execution still wait for its node.
+    is_away: bool = False
     # It is the last write of a record that its side may have swept before an outsider joined.
     may_be_swept: bool = False
 

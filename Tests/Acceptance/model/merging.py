@@ -141,8 +141,9 @@ def overrules(repeat: Write, first: Write, other: Write) -> bool:
 
 
 def displaces(repeat: Write, first: Write, other: Write) -> bool:
-    """Whether the other write may be gone. A node keeps what a repeat replaces only for its replicas."""
-    return overrules(repeat, first, other) and any(one.is_outside or one.is_beyond for one in [repeat, first])
+    """Whether the other write may be gone. Only the repeat's node keeps what that replaces, and only for replicas."""
+    is_apart = repeat.is_away or any(one.is_outside or one.is_beyond for one in [repeat, first])
+    return is_apart and overrules(repeat, first, other)
 
 
 def begins(write: Write) -> bool:

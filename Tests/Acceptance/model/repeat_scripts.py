@@ -246,6 +246,18 @@ def its_own_node_has_a_later_write(scene: Scene, a: Host, b: Host, c: Host) -> N
 
 
 @repeated
+def its_own_node_is_down_while_the_others_meet(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="t1")
+    cut(scene.world, c)
+    scene.write_with_key(c, title="t2")
+    scene.write(a, title="t3")
+    scene.repeat(a)
+    stop(scene.world, a)
+    rejoin(scene.world, c)
+    meet(scene, a, lost=("t2",), title="t3")
+
+
+@repeated
 def a_put_is_edited_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(a, title="open", text="by cash")
     cut(scene.world, c)

@@ -16,7 +16,7 @@ from harness.nodes import PATIENCE_SECONDS, Failure, await_equal, await_settled,
 
 from .differences import Row
 from .hosts import ENTRIES, ENTRY, NUMBERS, PRODUCTS, TRANSFERS, WORK, Host
-from .ideal import Change, Ideal, Write
+from .ideal import Change, Ideal, Write, first_executions
 from .invariants import Audit, Caveat, Request
 from .ledger import Fate, Ledger, RareCase, executions_of
 from .merging import Outcome, outcomes
@@ -166,7 +166,9 @@ class World:
         """The step goes on to compare the nodes with this write, so the invariants get only what they have shown."""
         ideal = host.ideal
         is_beyond = host.is_outside and (self.forgets or host.settings["cluster"].get("name") == "outside")
-        write = Write(next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside, is_beyond)
+        write = Write(
+            next(self.numbers), at, change, ideal.writes[key], ideal.stored[key], host.is_outside, is_beyond, host.name
+        )
         ideal.take(key, write)
         self.note(key, ideal.stored[key])
         if write.before or write.after or reaches(caller, "delete", collection_of(key), write.stored):
@@ -260,10 +262,13 @@ class World:
 
     def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
         requests = merged.requests[key]
+        # A repeat's node brings back what that has replaced.
+        awaited = {write.change.receipt for write in merged.writes.get(key, []) if write.is_away}
+        late = {one for one in requests if one.receipt in awaited}
         for host in hosts:
             known = host.ideal.requests[key]
             before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
-            self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key])
+            self.audit.judge_arrivals(key, before, found, known, requests - known | late, self.rescued_until[key])
         self.audit.judge_readers(key, found)
         self.count_merge(key, hosts, merged)
 
@@ -355,7 +360,10 @@ class World:
         for key in TRANSFER_KEYS:
             sides = [host.ideal.requests[key] for host in hosts]
             self.audit.judge_transfer(key, transfers.get(key), sides, bool(self.rescued_until[key]))
+        absent = {host.name: host.ideal for host in self.hosts if host not in hosts}
         for key in KEYS:
+            for repeat, first in first_executions(merged.log(key)).items():
+                repeat.is_away = repeat.node in absent and first not in absent[repeat.node].writes[key]
             if any(host.ideal.writes[key] != merged.writes[key] for host in hosts):
                 merged.stored[key] = self.explain(key, merged.log(key), found.get(key), unexpired).stored
                 self.note(key, merged.stored[key])
