@@ -93,7 +93,11 @@ extension UserRecord {
             let (lost, kept): (FieldValue, FieldValue) = (self[name], merged.isDeleted ? .null : merged[name])
             guard lost != kept else { return nil }
             var conflict = Conflict(key: key, field: name, lost: lost, kept: kept, stamp: stamp)
-            conflict.seen = winner.marks + [winner.fields.shown(name)?.stamp].compactMap(\.self)
+            conflict.seen = winner.marks
+            if let shown = winner.fields.shown(name), shown.stamp.time > .zero {
+                // Two executions of an undo may write different values. The one then does not stand for the other.
+                conflict.seen.append(shown.value == fields.shown(name)?.value ? shown.stamp : shown.stamp.predecessor)
+            }
             return conflict
         }
     }

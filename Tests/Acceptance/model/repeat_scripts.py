@@ -388,6 +388,20 @@ def an_undo_finds_nothing_to_do_and_its_repeat_deletes(scene: Scene, a: Host, b:
     meet(scene, c, title="new", hits=5)
 
 
+@repeated
+def an_undo_gives_another_value_to_a_later_record(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="t1")
+    cut(scene.world, c)
+    then = scene.write(c, title="t2")
+    scene.write(c, title="t3")
+    scene.take(a, delete)
+    scene.take(c, begin, lambda turn: undo_to(turn, then))
+    scene.write(a, text="t4")
+    scene.repeat(a)
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=("t2",), title="t1")
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)
