@@ -8,7 +8,7 @@ from .admin import backup, compact
 from .history import history, undo_to
 from .hosts import Host
 from .pasts import cut, rejoin, restore, start, stop
-from .repeats import begin, execution_of, misuse_key, read_latest, send_message_with_key, write_and_read_latest
+from .repeats import begin, execution_of, misuse_key, read_latest, repeat, send_message_with_key, write_and_read_latest
 from .scenes import KEY, Scene, plan_of
 from .scripts import Script, expect
 from .steps import Turn
@@ -400,6 +400,23 @@ def an_undo_gives_another_value_to_a_later_record(scene: Scene, a: Host, b: Host
     scene.repeat(a)
     stop(scene.world, c, kills=True)
     meet(scene, c, lost=("t2",), title="t1")
+
+
+@repeated
+def a_record_comes_back_before_the_increments_of_its_creator(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """Only `c` has the share of `b`, which `b` then begins anew."""
+    scene.write(a, title="old")
+    cut(scene.world, a)
+    scene.send_with_key(a, plan_delete)
+    first = scene.world.outputs["keyed"][-1]
+    scene.take(c, delete)
+    scene.write_with_key(b, add=24, title="new")
+    scene.repeat(a)
+    scene.take(c, repeat, first)
+    stop(scene.world, c)
+    rejoin(scene.world, a)
+    scene.write(b, add=-19)
+    meet(scene, c, title="new", hits=5)
 
 
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:

@@ -13,6 +13,8 @@ package struct Remerge {
     private(set) var ideal: UserRecord
     /// Those that the versions would have raised.
     package private(set) var conflicts: [Conflict] = []
+    /// The lives before this have ended in `current`, or end with its correction. See `ownName`.
+    private var endedBefore: Stamp
 
     /// For a merge of two versions; `nil`: that is right as it is.
     package init?(_ ours: UserRecord, _ theirs: UserRecord, in merged: UserRecord) {
@@ -32,8 +34,19 @@ package struct Remerge {
         self.current = current
         self.versions = versions
         self.aliases = aliases
+        ideal = current
+        endedBefore = current.since
+        mergeVersions(requests, listed)
+        guard changesLife, ideal.entries.contains(where: \.isTemporaryShare) else { return }
+        endedBefore = Stamp(time: current.latestStamp.time.successor, origin: Stamp.least.origin)
+        mergeVersions(requests, listed)
+    }
+
+    private mutating func mergeVersions(_ requests: [[Receipt.Effect]], _ listed: [Conflict]) {
         ideal = UserRecord(key: current.key, presence: Register(.deleted, .least))
-        let executions = Executions(requests, aliases)
+        conflicts = []
+        let aliases: StampAliases = self.aliases
+        let executions = Executions(requests, aliases, endedBefore: endedBefore)
         // A first execution may have seen a write that has met the repeat here, so the versions without any repeat go first.
         let repeats: [UserRecord] = versions.filter(aliases.hasAlias)
         func followsRepeat(_ version: UserRecord) -> Bool { repeats.contains { version.merged(with: $0) == version } }
@@ -108,19 +121,20 @@ package struct Remerge {
         }
     }
 
-    /// After a repeated delete, a writer begins its share anew. If the earlier life comes back, both shares count, so the earlier
-    /// one and its offset need another name.
+    /// After the end of a life, a writer begins its share anew. If that life comes back, both shares count, so the earlier one and
+    /// its offset get another name. The later one may not have been written yet.
     private func ownName(of entry: Field) -> ArraySlice<UInt8> {
-        guard let kind = entry.entryKind, kind != .element, !entry.isNote, !entry.isCorrection else {
+        guard entry.life < endedBefore, let kind = entry.entryKind, kind != .element, !entry.isNote else {
             return entry.name
         }
-        let (share, life): (ArraySlice<UInt8>, Stamp) = (
-            UserRecord.EntryKind.share.name(entry.fieldName, entry.suffix), aliases.life(entry.life)
-        )
-        guard versions.contains(where: { $0.entries.all(named: share).contains { aliases.life($0.life) > life } })
-        else { return entry.name }
-        let hash: UInt128 = SipHash(key0: life.time.rawValue, key1: life.origin.rawValue).hash(Array(share))
-        return kind.name(entry.fieldName, UInt64(truncatingIfNeeded: hash))
+        let writer: UInt64 = entry.isShareTime ? ~entry.writer : entry.writer
+        let name: ArraySlice<UInt8> = UserRecord.EntryKind.share.name(entry.fieldName, writer)
+        func isOwn(_ share: Field) -> Bool { share.life == entry.life && share.isTemporaryShare && !share.isCorrection }
+        guard versions.contains(where: { $0.entries.all(named: name).contains(where: isOwn) }) else {
+            return entry.name
+        }
+        let revived: UInt64 = entry.life.revivedWriter(writer)
+        return kind.name(entry.fieldName, entry.isShareTime ? ~revived : revived)
     }
 
     /// The version with original stamps. If its own `since` then ends a life, that comes as a tombstone of its own.
@@ -150,6 +164,17 @@ package struct Remerge {
     }
 }
 
+extension Stamp {
+    /// The writer that a share of this life has once a correction has taken it to another life. Its first bits tell that, so it
+    /// stays the same in further corrections.
+    func revivedWriter(_ writer: UInt64) -> UInt64 {
+        let prefix: UInt64 = 0xfe_ed5e
+        guard writer >> 40 != prefix else { return writer }
+        let hash: UInt128 = SipHash(key0: time.rawValue, key1: origin.rawValue ^ writer).hash([])
+        return prefix << 40 | UInt64(truncatingIfNeeded: hash) >> 24
+    }
+}
+
 /// The executions of the repeated requests of one record.
 private struct Executions {
     private let requests: [[Receipt.Effect]]
@@ -159,8 +184,10 @@ private struct Executions {
     /// For each execution, all of its request.
     private var executions: [Stamp: [Receipt.Effect]] = [:]
 
-    init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases) {
-        self.requests = requests.map { effects in effects.map { $0.movingIncrements { aliases.life($0.life) } } }
+    init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases, endedBefore since: Stamp) {
+        self.requests = requests.map { effects in
+            effects.map { $0.movingIncrements(endedBefore: since) { aliases.life($0.life) } }
+        }
         originals = aliases
         self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
         for effects in requests {

@@ -108,7 +108,7 @@ extension Receipt.Effect {
             let field: ArraySlice<UInt8> = try reader.slice(Int(try reader.integer(UInt8.self)))
             let amount = Int64(bitPattern: try reader.integer())
             let own: Stamp = try reader.integer(UInt8.self) == 0 ? life : try Stamp(from: &reader)
-            increments.append(Receipt.Increment(field: field, amount: amount, life: own))
+            increments.append(Receipt.Increment(field: field, amount: amount, life: own, writer: header.writer))
         }
     }
 }

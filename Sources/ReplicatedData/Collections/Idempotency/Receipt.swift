@@ -45,6 +45,8 @@ package struct Receipt {
         var amount: Int64
         /// That of the share.
         var life: Stamp
+        /// That of the share: at first the one in the header.
+        var writer: UInt64
     }
 
     /// The collection of these records. No declaration can have this name.
@@ -99,10 +101,13 @@ extension Receipt.Effect {
         return next.predecessor
     }
 
-    /// The effect with the shares of its increments in other lives.
-    func movingIncrements(to life: (Receipt.Increment) -> Stamp) -> Self {
+    /// The effect with the shares of its increments in other lives. Those of lives that have ended get other writers.
+    func movingIncrements(endedBefore since: Stamp, to life: (Receipt.Increment) -> Stamp) -> Self {
         var moved: Self = self
-        for index in increments.indices { moved.increments[index].life = life(increments[index]) }
+        for (index, old) in increments.enumerated() {
+            if old.life < since { moved.increments[index].writer = old.life.revivedWriter(old.writer) }
+            moved.increments[index].life = life(moved.increments[index])
+        }
         return moved
     }
 

@@ -215,7 +215,7 @@ extension Receipt.Effect {
             if let place = increments.firstIndex(where: { $0.field == name }) {
                 increments[place].amount &+= amount
             } else {
-                increments.append(Receipt.Increment(field: name, amount: amount, life: .least))
+                increments.append(Receipt.Increment(field: name, amount: amount, life: .least, writer: header.writer))
             }
         }
     }

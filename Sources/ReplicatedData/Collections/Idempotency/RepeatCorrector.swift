@@ -260,8 +260,8 @@ extension UserRecord {
         let own = StampAliases(in: [self])
         return requests.map { effects in
             effects.map { (effect: Receipt.Effect) -> Receipt.Effect in
-                effect.movingIncrements { (increment: Receipt.Increment) -> Stamp in
-                    let share: Field? = entries.shown(EntryKind.share.name(increment.field, effect.header.writer))
+                effect.movingIncrements(endedBefore: since) { (increment: Receipt.Increment) -> Stamp in
+                    let share: Field? = entries.shown(EntryKind.share.name(increment.field, increment.writer))
                     guard let life = share?.life, earlier.life(own[life]) == earlier.life(increment.life) else {
                         return increment.life
                     }

@@ -4,7 +4,7 @@ internal import Transport
 extension UserRecord {
     /// Whether the counter has this increment, in its share or in a sum.
     func includes(_ increment: Receipt.Increment, of effect: Receipt.Effect) -> Bool {
-        let share: ArraySlice<UInt8> = EntryKind.share.name(increment.field, effect.header.writer)
+        let share: ArraySlice<UInt8> = EntryKind.share.name(increment.field, increment.writer)
         func covers(_ entry: Field) -> Bool { entry.life == increment.life && entry.stamp >= effect.stamp }
         if entries.all(named: share).contains(where: covers) { return true }
         let sum = EntryNote(.sum, increment.field, effect.stamp.origin)
@@ -35,7 +35,8 @@ extension UserRecord {
         for effect in effects {
             guard let increment = effect.increments.first(where: { $0.field == name }), includes(increment, of: effect)
             else { continue }
-            let isAssigned: Bool = base.map { hasSeen(effect, assigning: $0) } == true
+            let seen: Field? = base.flatMap { shareTime(of: increment.writer, assigning: $0) }
+            let isAssigned: Bool = seen.map { $0.shareTime >= effect.stamp.time } == true
             defer {
                 earlierLife = max(earlierLife ?? increment.life, increment.life)
                 isEarlierAssigned = isEarlierAssigned || isAssigned
@@ -76,10 +77,6 @@ extension UserRecord {
         entries.shown(EntryKind.offset.name(base.name, ~writer)).flatMap {
             $0.isShareTime && $0.stamp == base.stamp ? $0 : nil
         }
-    }
-
-    private func hasSeen(_ effect: Receipt.Effect, assigning base: Field) -> Bool {
-        shareTime(of: effect.header.writer, assigning: base).map { $0.shareTime >= effect.stamp.time } == true
     }
 }
 
