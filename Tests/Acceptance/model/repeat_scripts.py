@@ -419,6 +419,19 @@ def a_record_comes_back_before_the_increments_of_its_creator(scene: Scene, a: Ho
     meet(scene, c, title="new", hits=5)
 
 
+@repeated
+def the_record_is_replaced_in_the_middle_of_a_queue(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.write_with_key(c, title="paid")
+    scene.take(a, delete)
+    scene.write(a, title="new")
+    scene.write_with_key(c, title="refunded")
+    scene.repeat(a, count=2)
+    rejoin(scene.world, c)
+    expect(c, title="refunded")
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

@@ -112,10 +112,13 @@ struct StampAliases {
         return names.map { Field(name: $0[...], value: .null, stamp: .least, life: life) }
     }
 
-    /// Whether a repeated update has changed a record that was created after the first execution, and after the end of that one's
-    /// record. It then keeps its own time. Otherwise it would lose only some of its fields, and could give the others a new owner.
+    /// Whether a repeated update has changed a record that was created after the end of the first execution's record. It then keeps
+    /// its own time. Otherwise it would lose only some of its fields, and could give the others a new owner. That goes for all
+    /// requests of a queue, which so keep their order.
     func meetsSuccessor(_ effect: Receipt.Effect, of first: Receipt.Effect, in versions: [UserRecord]) -> Bool {
-        guard !effect.isCreate, !effect.deletes, !first.deletes, first.date < self[effect.life] else { return false }
+        guard !effect.isCreate, !effect.deletes, !first.deletes else { return false }
+        // One that has found nothing to change does not tell its record.
+        guard first.stamp.time > .zero || first.date < self[effect.life] else { return false }
         return versions.contains { $0.lives.contains(effect.life) && self[first.life] < end($0.since) }
     }
 
