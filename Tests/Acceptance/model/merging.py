@@ -324,6 +324,7 @@ def uncounted(
     """The increments that no assignment has seen, whichever of them wins. Only the `certain` ones must have written.
 
     Where one execution has gone with its record, or into a compaction, another in a surviving record may count.
+    So may an increment that a repeated delete has hidden from the assignment.
     """
     def unseen_by(total: Write, increments: frozenset[Write], among: Iterable[Write]) -> frozenset[Write]:
         known = (total.seen | total.change.includes).intersection(among)
@@ -332,7 +333,9 @@ def uncounted(
     firsts = first_executions(life)
     possible = increments = frozenset(write for write in life if write.change.add and write not in firsts)
     for total in certain:
-        possible = unseen_by(total, possible, life)
+        deletes = [old for old in total.seen if old.change.deletes and old in case.firsts]
+        hidden = {one for old in deletes if case.firsts[old] not in total.seen for one in old.seen}
+        possible = unseen_by(total, possible, {*life} - hidden)
         increments = unseen_by(total, increments, total.seen | total.change.includes)
     plain = increments.difference(case.firsts)
     found: dict[frozenset[Write], set[Excuse]] = {plain: set()}

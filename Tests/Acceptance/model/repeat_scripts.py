@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from harness.clients import same
+from harness.nodes import eventually
 
 from .admin import backup, compact
 from .history import history, undo_to
@@ -409,14 +410,17 @@ def a_record_comes_back_before_the_increments_of_its_creator(scene: Scene, a: Ho
     cut(scene.world, a)
     scene.send_with_key(a, plan_delete)
     first = scene.world.outputs["keyed"][-1]
+    # Until then `b` may still send each write by itself.
+    eventually("b has given a up", lambda: sum(one["status"] == "alive" for one in b.info()["members"]) == 2)
     scene.take(c, delete)
     scene.write_with_key(b, add=24, title="new")
+    scene.write(b, add=100)
     scene.repeat(a)
     scene.take(c, repeat, first)
     stop(scene.world, c)
     rejoin(scene.world, a)
     scene.write(b, add=-19)
-    meet(scene, c, title="new", hits=5)
+    meet(scene, c, title="new", hits=105)
 
 
 @repeated
