@@ -3,7 +3,6 @@
 from collections.abc import Callable
 
 from harness.clients import same
-from harness.nodes import eventually
 
 from .admin import backup, compact
 from .history import history, undo_to
@@ -410,8 +409,6 @@ def a_record_comes_back_before_the_increments_of_its_creator(scene: Scene, a: Ho
     cut(scene.world, a)
     scene.send_with_key(a, plan_delete)
     first = scene.world.outputs["keyed"][-1]
-    # Until then `b` may still send each write by itself.
-    eventually("b has given a up", lambda: sum(one["status"] == "alive" for one in b.info()["members"]) == 2)
     scene.take(c, delete)
     scene.write_with_key(b, add=24, title="new")
     scene.write(b, add=100)
@@ -434,6 +431,18 @@ def the_record_is_replaced_in_the_middle_of_a_queue(scene: Scene, a: Host, b: Ho
     scene.repeat(a, count=2)
     rejoin(scene.world, c)
     expect(c, title="refunded")
+
+
+@repeated
+def a_queue_that_ends_with_a_delete_is_repeated_after_another(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.write_with_key(c, title="paid")
+    scene.send_with_key(c, plan_delete)
+    scene.take(a, delete)
+    scene.repeat(a, count=2)
+    scene.write(a, text="new")
+    meet(scene, c, title=None, text="new")
 
 
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:

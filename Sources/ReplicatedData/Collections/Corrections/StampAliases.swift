@@ -128,11 +128,8 @@ struct StampAliases {
         let holders: [UserRecord] = versions.filter { version in
             !version.isDeleted && version.lives.contains { $0 == stamp || originals[$0] == stamp }
         }
-        func hasSeenFirst(_ since: Stamp) -> Bool {
-            versions.contains { $0.isDeleted && $0.since.time == since.time && $0.hasMark(for: first) }
-        }
-        return holders.isEmpty
-            || holders.contains { !end($0.since).isEndByCreate || end($0.since) <= first || hasSeenFirst($0.since) }
+        return holders.isEmpty || holders.contains { !end($0.since).isEndByCreate || end($0.since) <= first }
+            || versions.contains { $0.isDeleted && $0.hasMark(for: first) }
     }
 }
 
