@@ -409,15 +409,16 @@ def a_record_comes_back_before_the_increments_of_its_creator(scene: Scene, a: Ho
     cut(scene.world, a)
     scene.send_with_key(a, plan_delete)
     first = scene.world.outputs["keyed"][-1]
+    stop(scene.world, a)
     scene.take(c, delete)
     scene.write_with_key(b, add=24, title="new")
-    scene.write(b, add=100)
-    scene.repeat(a)
     scene.take(c, repeat, first)
+    start(scene.world, a)
+    scene.repeat(a)
     stop(scene.world, c)
     rejoin(scene.world, a)
     scene.write(b, add=-19)
-    meet(scene, c, title="new", hits=105)
+    meet(scene, c, title="new", hits=5)
 
 
 @repeated
