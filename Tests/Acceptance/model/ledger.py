@@ -166,7 +166,8 @@ def is_total_of(total: int, base: Request | None, values: list[Value], requests:
         increments.pop(name) for name in {one.request.receipt or one.request for one in values if one.is_increment}
         if name in increments and past.isdisjoint(executions_of(increments[name], requests))
     ]
-    for value in [value for value in values if not value.is_increment]:
+    # An assignment shows as it is if the increments on top of it add up to 0.
+    for value in [value for value in values if not value.is_increment and value.content != total]:
         # Another node may have assigned the same value.
         others = past - value.request.seen
         equal = [one for one in others if one.after and one.after[COUNTER] - one.add == value.content]
