@@ -446,6 +446,18 @@ def a_queue_that_ends_with_a_delete_is_repeated_after_another(scene: Scene, a: H
     meet(scene, c, title=None, text="new")
 
 
+@repeated
+def an_undo_finds_nothing_to_do_and_its_repeat_changes_the_owner(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old")
+    scene.take(a, delete)
+    cut(scene.world, c)
+    then = scene.write(c, title="new")
+    scene.take(a, begin, lambda turn: undo_to(turn, then))
+    scene.write(c, "office", author="ben")
+    scene.repeat(c)
+    meet(scene, c, author="ben", title="new")
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

@@ -262,10 +262,11 @@ class World:
 
     def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
         requests = merged.requests[key]
-        # A repeat's node brings back what that has replaced.
-        awaited = {write.change.receipt for write in merged.writes.get(key, []) if write.is_away}
-        late = {one for one in requests if one.receipt in awaited}
         for host in hosts:
+            # What a repeat has replaced comes back with its node, or with a first execution that has changed nothing.
+            news = [one for one in merged.writes.get(key, []) if one.is_away or one not in host.ideal.writes[key]]
+            awaited = {one.change.receipt for one in news if one.is_away or not (one.before or one.after)} - {None}
+            late = {one for one in requests if one.receipt in awaited}
             known = host.ideal.requests[key]
             before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
             self.audit.judge_arrivals(key, before, found, known, requests - known | late, self.rescued_until[key])
