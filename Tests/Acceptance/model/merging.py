@@ -122,7 +122,9 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
         yield "does its own part", repeat
     # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
-    if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
+    # A compaction ends the record of the first execution, and merges with that of the repeat as with any create.
+    is_compacted = any(old.change.by == "compact" and not first.knows(old) for old in {*earlier} - repeat.seen)
+    if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart or is_compacted):
         yield "does its own part", repeat
     if repeat.creates or repeat.change.deletes:
         yield from (("gives way to a repeat", old) for old in news if old.change.deletes)

@@ -455,7 +455,8 @@ def an_undo_finds_nothing_to_do_and_its_repeat_changes_the_owner(scene: Scene, a
     scene.take(a, begin, lambda turn: undo_to(turn, then))
     scene.write(c, "office", author="ben")
     scene.repeat(c)
-    meet(scene, c, author="ben", title="new")
+    rejoin(scene.world, c)
+    expect(a, author="ben", title="new")
 
 
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
