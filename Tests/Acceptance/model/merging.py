@@ -95,6 +95,10 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
         is_rescued = write.number <= rescued_until
         if write in firsts:
             yield from choices_of_repeat(write, firsts[write], log[:index])
+            # A compaction ends the record of the first execution, and merges with the repeat's as with any create.
+            compactions = [one for one in log if one.change.by == "compact" and one not in firsts[write].seen]
+            if write.creates and any(one not in write.seen and write not in one.seen for one in compactions):
+                yield "does its own part", write
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
         if is_rescued and meets_late and begins(write):
@@ -122,9 +126,7 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
         yield "does its own part", repeat
     # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
-    # A compaction ends the record of the first execution, and merges with that of the repeat as with any create.
-    is_compacted = any(old.change.by == "compact" and not first.knows(old) for old in {*earlier} - repeat.seen)
-    if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart or is_compacted):
+    if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
         yield "does its own part", repeat
     if repeat.creates or repeat.change.deletes:
         yield from (("gives way to a repeat", old) for old in news if old.change.deletes)
