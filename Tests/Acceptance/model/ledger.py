@@ -251,6 +251,14 @@ class Ledger:
         def added(some: Iterable[Request]) -> int:
             return sum({one.receipt or one: one.add for one in some}.values())
 
+        def on_top(some: Collection[Request], known: Collection[Request]) -> set[int]:
+            """What they add to the other side's total: all, or only what none of their assignments has seen."""
+            erased = {old for one in some if one in resets for old in one.seen}
+            return {added(news(some, known)), added(news({*some} - erased, known))}
+
+        counts = [value for one in requests for value in values_of(one) if value.field == COUNTER]
+        resets = {value.request for value in counts if not value.is_increment}
+        resets |= {one for one in requests if not one.before}
         shown = [({one, *one.seen}, one.after) for one in requests if one.after]
         shown += self.merges[next(iter(executions)).key]
         own = [(known, record[COUNTER]) for known, record in shown if not executions.isdisjoint(known)]
@@ -258,7 +266,8 @@ class Ledger:
         totals = {total for _, total in own}
         for (known, total), (other, its_total) in itertools.product(own, others):
             if executions.isdisjoint(other) and not other <= known:
-                totals |= {total + added(news(other, known)), its_total + added(news(known, other))}
+                totals |= {total + amount for amount in on_top(other, known)}
+                totals |= {its_total + amount for amount in on_top(known, other)}
         return totals
 
 
