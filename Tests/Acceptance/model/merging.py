@@ -132,8 +132,8 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
         yield from (("gives way to a repeat", old) for old in news if old.change.deletes)
     is_update = not repeat.creates and not repeat.change.deletes
     is_over_life = (is_update or repeat.change.by == "undo") and any(
-        old.number > first.number or any(begins(one) and first.knows(one) for one in old.seen)
-        for old in repeat.seen if (begins(old) or may_begin_anew(old)) and not first.knows(old)
+        old.number > first.number or (not first.knows(old) and any(map(first.knows, filter(begins, old.seen))))
+        for old in repeat.seen if begins(old) or may_begin_anew(old)
     )
     is_over_delete = repeat.creates and any(old.change.deletes and not first.knows(old) for old in repeat.seen)
     if is_over_life or is_over_delete:
