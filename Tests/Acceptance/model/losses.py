@@ -24,14 +24,18 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
 
 
 def logs_with_late_repeats(log: list[Write], to: str) -> Iterator[list[Write]]:
-    """The writes up to that time, with the values of some repeats at their own time, as their nodes showed them."""
+    """The writes up to that time, with the values of some repeats at their own time, as their nodes showed them.
+
+    If that time is still to come, the request is missing.
+    """
     early = [write for write in log if write.at <= to]
-    firsts = first_executions(early)
+    firsts = {one: first for one, first in first_executions(log).items() if first.at <= to}
     repeats = [one for one, first in firsts.items() if not any({one, first} <= write.seen for write in early)]
     for count in range(1, MOST_CHOICES + 1):
         for chosen in itertools.combinations(repeats, count):
             late = {write: dataclasses.replace(write.change, receipt=None, add=0) for write in chosen}
-            yield rewritten({write: late.get(write, write.change) for write in early})
+            missing = {firsts[write] for write in chosen if write.at > to}
+            yield rewritten({write: late.get(write, write.change) for write in early if write not in missing})
 
 
 def rewritten(changes: dict[Write, Change]) -> list[Write]:

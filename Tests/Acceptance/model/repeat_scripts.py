@@ -460,6 +460,20 @@ def an_undo_finds_nothing_to_do_and_its_repeat_changes_the_owner(scene: Scene, a
     expect(a, author="ben", title="new")
 
 
+@repeated
+def an_undo_goes_back_to_a_time_between_both(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.write_with_key(a, title="paid", text="by card", tags=["a", "b", "c"])
+    between = scene.world.outputs["times"][-1]
+    scene.repeat(c)
+    stop(scene.world, c, kills=True)
+    rejoin(scene.world, c)
+    scene.take(c, delete)
+    scene.take(c, undo_to, between)
+    expect(c, title="open")
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)
