@@ -1,5 +1,6 @@
 """Work on a few rows costs little, however much else the node has. The bounds are bytes, not times."""
 
+import contextlib
 import json
 import pathlib
 import random
@@ -14,11 +15,23 @@ NOTES = {"fields": {"text": "string", "size": "integer"}, "indexes": [["size"]],
 INDEX = '"acs_search:notes:index"'
 
 
-def moved(node, counter, action):
-    """The bytes that the node reads (`rchar`) or writes (`wchar`) during the action, also on its sockets."""
+def thread_of(process, name):
+    for task in process.glob("task/*"):
+        # Another thread may end meanwhile.
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if (task / "comm").read_text().strip() == name:
+                return task
+    raise AssertionError(f"the node has no thread {name}")
+
+
+def moved(node, counter, action, thread=None):
+    """The bytes that the node or its thread reads (`rchar`) or writes (`wchar`) during the action, also on sockets."""
+    folder = pathlib.Path(f"/proc/{node.process.pid}")
+    if thread:
+        folder = thread_of(folder, thread)
 
     def count():
-        lines = pathlib.Path(f"/proc/{node.process.pid}/io").read_text().splitlines()
+        lines = (folder / "io").read_text().splitlines()
         return int(dict(line.split(": ") for line in lines)[counter])
 
     before = count()
@@ -44,9 +57,9 @@ def test_a_row_by_sql_reads_no_schema():
     with cluster(1, {"collections": {"notes": NOTES, **others}}) as [node]:
         fill(node)
         update = "UPDATE notes SET size = size + 1 WHERE id = 'tea'"
-        reads = [moved(node, "rchar", lambda: edit(node, update)) for _ in range(9)]
-        # The verification that follows a write by SQL reads the file beside some of these.
-        assert min(reads) < 250_000, reads
+        # The verification that follows a write by SQL reads the file on another thread.
+        reads = [moved(node, "rchar", lambda: edit(node, update), "store-writer") for _ in range(9)]
+        assert 0 < min(reads) < 250_000, reads
         assert Client(node).get("/api/notes/tea").json["size"] == 12
 
 
