@@ -474,6 +474,22 @@ def an_undo_goes_back_to_a_time_between_both(scene: Scene, a: Host, b: Host, c: 
     expect(c, title="open")
 
 
+@repeated
+def an_assignment_loses_in_a_record_with_an_earlier_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, add=268)
+    cut(scene.world, c)
+    scene.write_with_key(a, title="t1")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    cut(scene.world, c)
+    scene.write_with_key(a, hits=4_000)
+    scene.write(c, hits=1_000)
+    scene.repeat(c)
+    # It then gets the first execution together with its receipt.
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=(4_000,), hits=1_000)
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

@@ -108,12 +108,14 @@ package struct Remerge {
 
     /// Whether this base or offset is from a repeat, and a better source tells which increments the assignment has seen.
     /// A part of a large record proves nothing by the offsets that it lacks.
-    func isOutdated(_ register: Field) -> Bool {
+    func isOutdated(_ register: Field) -> Bool { betterSource(than: register) != nil }
+
+    private func betterSource(than register: Field) -> UserRecord? {
         let original: Stamp = aliases[register.stamp]
         guard original != register.stamp, !register.stamp.origin.isOfAliases,
             current.maxBodyBytes <= EncodedRow.maxPartBytes
-        else { return false }
-        return versions.contains { (version: UserRecord) -> Bool in
+        else { return nil }
+        return versions.first { (version: UserRecord) -> Bool in
             guard let base = version.fields.shown(register.concernedField),
                 aliases.life(base.life) >= aliases.end(current.since)
             else { return false }
@@ -154,12 +156,18 @@ package struct Remerge {
             let value: FieldValue = stamp == field.stamp ? field.value : firstValue(of: field)
             return Field(name: ownName(of: field), value: value, stamp: stamp, life: aliases.life(field.life))
         }
+        // Without any offsets, a conflict would list the increments that the assignment has erased.
+        let better: [Field] = version.fields.shown.flatMap { (base: Field) -> [Field] in
+            guard let source = betterSource(than: base), let first = source.fields.shown(base.name) else { return [] }
+            return source.offsets(of: first)
+        }
+        let entries: [Field] = version.entries.filter { $0.entryKind != .offset || !isOutdated($0) } + better
         let lives: [Stamp] = version.lives.map(aliases.life).sorted()
         let isWhole: Bool = lives[0] >= since
         let living = UserRecord(
             key: version.key, presence: Register(version.presence.value, lives[lives.count - 1]),
             since: isWhole ? since : .least, fields: version.fields.filter { !$0.isOfNoLife }.map(resolved),
-            entries: version.entries.filter { $0.entryKind != .offset || !isOutdated($0) }.map(resolved), marks: marks)
+            entries: entries.map(resolved), marks: marks)
         return (living, isWhole ? nil : tombstone)
     }
 }
