@@ -443,8 +443,8 @@ def a_queue_that_ends_with_a_delete_is_repeated_after_another(scene: Scene, a: H
     scene.take(a, delete)
     scene.repeat(a, count=2)
     scene.write(a, text="new")
-    rejoin(scene.world, c)
-    expect(a, title=None, text="new")
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=("paid",), title=None, text="new")
 
 
 @repeated
