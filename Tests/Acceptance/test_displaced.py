@@ -5,7 +5,7 @@ import uuid
 import pytest
 from harness.clients import Client, cluster
 from harness.files import await_sound, execute, query
-from harness.nodes import Node, await_settled
+from harness.nodes import Node, await_settled, executable, run
 
 DECLARATIONS = {"collections": {"notes": {"fields": {"text": "string"}}}}
 MAX_BYTES: int = 64 << 20
@@ -47,6 +47,7 @@ def test_a_damaged_page_costs_only_the_versions(is_written):
         with node.database.open("r+b") as file:
             file.seek((root - 1) * PAGE_BYTES)
             file.write(bytes(PAGE_BYTES))
+        assert "acs_displaced); a node empties it" in run(executable(), "check", node.database, statuses=(1,))
         node.start_ready()
         if is_written:
             rewrite(node, 2)

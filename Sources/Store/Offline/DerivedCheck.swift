@@ -16,7 +16,10 @@ package struct DerivedCheck: Sendable {
             if parts.isEmpty { parts = try kind.data.verify(inspection).filter(\.isDamage) }
             if let bytes = try? kind.bytes(inspection.connection) { sizes.append((kind, bytes)) }
         }
-        faults = parts.map { "derived data is damaged (\($0.kind): \($0.name)); a node rebuilds it from the rows" }
+        faults = parts.map { part in
+            let remedy: String = part.kind == .displaced ? "empties it" : "rebuilds it from the rows"
+            return "derived data is damaged (\(part.kind): \(part.name)); a node \(remedy)"
+        }
         try revision.confirm(readBy: inspection.connection)
     }
 }
