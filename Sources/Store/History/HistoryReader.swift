@@ -6,6 +6,8 @@ final class HistoryReader {
     private let reader: Reader
     private let collection: String
     private let node: NodeID
+    /// After this time, each merge that has this node as its origin has a note.
+    private let notedSince: Int64
     private let rows: Statement
     private var firstArrivals: [NodeID: Int64] = [:]
 
@@ -17,18 +19,27 @@ final class HistoryReader {
     init(_ collection: String, on reader: Reader, of node: NodeID) throws(StoreError) {
         (self.reader, self.collection, self.node) = (reader, collection, node)
         let notes: String = HistoryTables.notes(of: collection)
-        let select: String = """
-            SELECT replaced, checksum, place, at, origin, is_own, tombstone,
-                (SELECT caught_up FROM \(notes) WHERE place <= change.place ORDER BY place DESC LIMIT 1)
-              FROM \(HistoryTables.table(of: collection)) AS change LEFT JOIN \(notes) USING (place, at)
-              WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
-            """
-        do throws(StoreError) { rows = try Statement(select, on: reader.connection) } catch .failed
-            where reader.connection.mode == .frozen
-        {
+        let notedSince: Int64
+        do throws(StoreError) {
+            notedSince = try reader.connection.integer("SELECT at FROM \(notes) WHERE place = 0")
+        } catch .failed where reader.connection.mode == .frozen {
             // The start had no room for a new history.
             throw .tableChanges(name: collection)
         }
+        self.notedSince = notedSince
+        rows = try Statement(
+            """
+            SELECT replaced, checksum, place, at, origin, is_own, tombstone,
+                (SELECT caught_up FROM \(notes) WHERE place <= change.place ORDER BY place DESC LIMIT 1),
+                \(Self.isMerge(on: node, notedSince: notedSince))
+              FROM \(HistoryTables.table(of: collection)) AS change LEFT JOIN \(notes) USING (place, at)
+              WHERE id = ?1 AND place <= ?2 ORDER BY place DESC
+            """, on: reader.connection)
+    }
+
+    /// `RecordChange.isMerge` in SQL, for a row of the history with its note.
+    private static func isMerge(on node: NodeID, notedSince: Int64) -> String {
+        "(origin <> \(Int64(bitPattern: node.rawValue)) OR NOT coalesce(is_own, at > \(notedSince)))"
     }
 
     /// Hands over the changes before `cursor`, the latest first, while `take` returns `true`. Returns the record before the
@@ -44,8 +55,8 @@ final class HistoryReader {
         while try rows.step() {
             let change: RecordChange = RecordChange(
                 place: rows.integer(2), arrival: rows.integer(3), origin: NodeID(rows.unsigned(4)),
-                isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, caughtUpTo: rows.integer(7),
-                before: try rows.replaced(), after: shown,
+                isOwn: rows.isNull(5) ? nil : rows.integer(5) != 0, isMerge: rows.isTrue(8),
+                caughtUpTo: rows.integer(7), before: try rows.replaced(), after: shown,
                 tombstone: rows.isNull(6) ? nil : rows.decodedRecord(6)?.record)
             guard change.before?.key ?? key == key else {
                 throw .corrupt(path: rows.databasePath, reason: "an index leads to a version of another record")
@@ -63,8 +74,6 @@ final class HistoryReader {
     {
         var (versions, bytes, isFull): ([RecordVersion], Int, Bool) = ([], 0, false)
         var (place, end): (Int64?, Int64) = (cursor, .max)
-        // The entries of release 0.4.0 keep the times that it has shown.
-        let notedSince: Int64 = try startOfNotes()
         // States that no reader tells apart are one version, with the name of the last.
         var (name, isSure): (UInt64?, Bool) = (nil, true)
         var tombstone: UserRecord?
@@ -78,6 +87,7 @@ final class HistoryReader {
             }
             isFull = versions.count >= limit || bytes >= maxBytes
             guard !isFull else { return false }
+            // The entries of release 0.4.0 keep the times that it has shown.
             let time: Int64 = change.arrival < notedSince ? change.arrival : change.time
             versions.append(
                 RecordVersion(
@@ -120,7 +130,6 @@ final class HistoryReader {
             SELECT coalesce((SELECT place FROM \(HistoryTables.notes(of: collection)) JOIN \(table) USING (place, at)
               WHERE place > \(place) AND caught_up >= \(time) ORDER BY place LIMIT 1), \(Int64.max))
             """)
-        let notedSince: Int64 = try startOfNotes()
         var (all, bytes): ([PastRecord], Int) = ([], 0)
         func add(_ key: RowKey) throws(StoreError) {
             var (then, writer): (UserRecord?, NodeID?) = (nil, nil)
@@ -133,7 +142,7 @@ final class HistoryReader {
                 if latest == nil { latest = .some(change.after) }
                 guard change.place > place else { return false }
                 include(change.part(upTo: time))
-                if change.origin != node || !(change.isOwn ?? (change.arrival > notedSince)) { hasMerge = true }
+                if change.isMerge { hasMerge = true }
                 if change.isUndatedDelete, change.origin != node { undated[change.origin] = change.arrival }
                 if let hidden = change.hiddenWriter(upTo: time, isCaughtUp: change.place >= caughtUp, on: node) {
                     doubt.note(change, hiding: hidden)
@@ -141,7 +150,7 @@ final class HistoryReader {
                 return true
             }
             include(shown?.record)
-            // Own writes hide nothing. `doubtfulRecords` relies on that, and has the same test for a merge.
+            // Own writes hide nothing. `doubtfulRecords` relies on that.
             if !hasMerge { doubt = PastDoubt(of: fields, at: time) }
             for (origin, arrival) in undated {
                 if try arrival - firstArrival(from: origin, after: place) < Self.catchUpMilliseconds { writer = origin }
@@ -181,21 +190,15 @@ final class HistoryReader {
             """
             SELECT DISTINCT +id FROM \(HistoryTables.table(of: collection))
               LEFT JOIN \(HistoryTables.notes(of: collection)) USING (place, at)
-              WHERE place > ?1 AND (origin <> ?2 OR NOT coalesce(is_own, at > ?3))
+              WHERE place > ?1 AND \(Self.isMerge(on: node, notedSince: notedSince))
             """, on: reader.connection)
-        try merged.bind([try reader.connection.lastPlace(in: collection, upTo: time), node.rawValue])
-        try merged.bind(try startOfNotes(), at: 3)
+        try merged.bind(try reader.connection.lastPlace(in: collection, upTo: time), at: 1)
         var keys: [RowKey] = []
         while try merged.step() {
             guard keys.count < Self.pastPage.firstCount else { return nil }
             if let key = merged.validText(0).flatMap({ RowKey(collection: collection, id: $0) }) { keys.append(key) }
         }
         return keys
-    }
-
-    /// After this time, each merge that has this node as its origin has a note.
-    private func startOfNotes() throws(StoreError) -> Int64 {
-        try reader.connection.integer("SELECT at FROM \(HistoryTables.notes(of: collection)) WHERE place = 0")
     }
 
     private func firstArrival(from origin: NodeID, after place: Int64) throws(StoreError) -> Int64 {

@@ -11,6 +11,8 @@ struct RecordChange {
     let origin: NodeID
     /// Whether this node has written it; `nil`: the history has no note on that.
     let isOwn: Bool?
+    /// Whether it may have brought a write of another node, or one that this node had forgotten.
+    let isMerge: Bool
     /// The node had all that its replicas wrote up to this time; 0: that was not known.
     let caughtUpTo: Int64
     /// The living record before it.
