@@ -17,6 +17,7 @@ struct OpenAPIText: Sendable {
     /// At least so many bytes, unless the text ends before. The last piece may be empty.
     mutating func next(bytes: Int) throws -> ByteBuffer {
         var text: ByteBuffer = ByteBuffer()
+        lazy var nodes: YAMLNodes = YAMLNodes()
         while !isAtEnd, text.readableBytes < bytes {
             let open: [String] = place ?? []
             guard let part = document.next() else {
@@ -36,7 +37,7 @@ struct OpenAPIText: Sendable {
                 // Each object around the part takes one line, which an earlier part may have written.
                 let whole: JSONValue = (part.place + [part.name]).reversed().reduce(part.value) { [$1: $0] }
                 var lines: Substring.UTF8View =
-                    try Yams.serialize(node: Node(whole), width: -1, allowUnicode: true)[...].utf8
+                    try Yams.serialize(node: nodes.node(whole), width: -1, allowUnicode: true)[...].utf8
                 for _ in 0..<sharedCount { lines = lines.drop { $0 != UInt8(ascii: "\n") }.dropFirst() }
                 text.writeBytes(lines)
             }
@@ -46,23 +47,28 @@ struct OpenAPIText: Sendable {
     }
 }
 
-extension Node {
+/// Makes the nodes of a YAML document. They share their tags: Yams builds tables of constructors for each new tag, and
+/// matches regular expressions for each implicit one. The text shows none of these tags.
+private struct YAMLNodes {
+    private let scalar: Tag = Tag(.str)
+    private let sequence: Tag = Tag(.seq)
+    private let mapping: Tag = Tag(.map)
+
     /// Strings are quoted, so a YAML reader takes none for a number or a date.
-    fileprivate init(_ value: JSONValue) {
+    func node(_ value: JSONValue) -> Node {
         switch value {
-        case .null: self = Node("null")
-        case .boolean(let value): self = Node(value ? "true" : "false")
-        case .number(let text): self = Node(text)
-        case .string(let text): self = Node(text, Tag(.str), .doubleQuoted)
-        case .array(let values): self = .sequence(.init(values.map { Node($0) }))
-        case .object(let object):
-            self = .mapping(.init(object.members.map { (Node(key: $0.name), Node($0.value)) }))
+        case .null: Node("null", scalar)
+        case .boolean(let value): Node(value ? "true" : "false", scalar)
+        case .number(let text): Node(text, scalar)
+        case .string(let text): Node(text, scalar, .doubleQuoted)
+        case .array(let values): .sequence(.init(values.map(node), sequence))
+        case .object(let object): .mapping(.init(object.members.map { (key($0.name), node($0.value)) }, mapping))
         }
     }
 
     /// A key is quoted only where a YAML reader could misread it.
-    private init(key: String) {
-        let isPlain = key.utf8.first.map { Character(Unicode.Scalar($0)).isLetter } ?? false
-        self = Node(key, Tag(.str), isPlain && key != "null" ? .plain : .doubleQuoted)
+    private func key(_ name: String) -> Node {
+        let isPlain: Bool = name.utf8.first.map { Character(Unicode.Scalar($0)).isLetter } ?? false
+        return Node(name, scalar, isPlain && name != "null" ? .plain : .doubleQuoted)
     }
 }
