@@ -192,6 +192,27 @@ def test_a_command_reads_only_a_private_file_with_that_name(tmp_path, name, mode
     assert set(seen) == ({None, f"Bearer {ADMIN}"} if is_sent else {None})
 
 
+def test_a_node_that_ends_after_an_answer_is_not_named_with_https():
+    class Handler(http.server.BaseHTTPRequestHandler):
+        def do_POST(self) -> None:
+            if "after" in json.loads(self.rfile.read(int(self.headers["Content-Length"]))):
+                return
+            self.send_response(200)
+            self.send_header("Content-Type", "application/json")
+            self.end_headers()
+            self.wfile.write(b'{"records": 1, "after": "a"}')
+
+    with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+        try:
+            url = f"http://127.0.0.1:{server.server_port}"
+            _, errors = command(None, "drop", "--collection", "notes", "--yes", "--url", url, status=1)
+        finally:
+            server.shutdown()
+    has(errors, "no answer", "repeat the command")
+    assert "TLS" not in errors
+
+
 @pytest.mark.isolated("net")
 def test_the_wildcard_of_ipv4_covers_no_listener_of_ipv6(tmp_path):
     run("ip", "link", "set", "lo", "up")

@@ -27,6 +27,8 @@ struct NodeClient: ImportDestination {
     private let portAdvice: String
     /// Follows the message for a connection that ends without an answer.
     private let schemeAdvice: String
+    /// After an answer, the URL is known to be right. The copies of a client share this.
+    private let hasAnswer: AtomicFlag = AtomicFlag()
     /// Whether a connection that ends early throws `LostAnswer`.
     private var reportsLostAnswers: Bool = false
 
@@ -170,6 +172,7 @@ struct NodeClient: ImportDestination {
         do {
             return try await client.send(method, url + operation.path, headers: headers, body: body, token: bearer) {
                 response in
+                if probe == nil { hasAnswer.set(true) }
                 try await check(&response, of: operation)
                 return try await read(&response)
             }
@@ -178,7 +181,8 @@ struct NodeClient: ImportDestination {
                 failure.cause is IOError || Self.reason(failure.cause) == HTTPClient.Failure.closed.rawValue
             if reportsLostAnswers, isLost { throw LostAnswer() }
             let scheme: String = isLost || failure.cause is HTTPParserError ? schemeAdvice : ""
-            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)\(portAdvice)\(scheme)")
+            let urlAdvice: String = hasAnswer.isSet ? "" : portAdvice + scheme
+            throw CommandFailure("no answer from \(url): \(Self.reason(failure.cause))\(advice)\(urlAdvice)")
         }
     }
 
