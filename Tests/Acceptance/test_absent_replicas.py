@@ -104,7 +104,7 @@ def test_a_person_can_save_the_sales_that_a_replace_would_lose(
     depot.start()
     await_settled([office, depot])
     assert office.ask("GET", TEA)["stock"] == 95
-    assert command(office, *words) == ("Created 0 records, updated 0, deleted 1, skipped 2 that were equal\n", "")
+    assert command(office, *words) == ("Created 0 records, updated 0, deleted 1, skipped 2 that changed nothing\n", "")
 
 
 def test_an_import_that_loses_nothing_says_no_more_than_is_true(sites: tuple[Node, Node, str]) -> None:

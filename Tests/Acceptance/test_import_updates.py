@@ -32,7 +32,7 @@ def test_a_price_list_changes_only_prices(text: str) -> None:
         node.ask("PUT", "/api/products/tea", TEA)
         has(update(node, text, "--dry-run")[0], "update 'tea'")
         assert values(node, "products") == [["tea", "Tea", 350, 20, "live"]]
-        assert update(node, text) == ("Created 0 records, updated 1, deleted 0, skipped 0 that were equal\n", "")
+        assert update(node, text) == ("Created 0 records, updated 1, deleted 0, skipped 0 that changed nothing\n", "")
         assert values(node, "products") == [["tea", "Tea", 370, 20, "live"]]
         has(update(node, text)[0], "skipped 1")
 

@@ -112,7 +112,7 @@ struct CollectionTests {
         #expect(try run("", "--replace", on: 1, status: 1).contains("would delete all"))
         let replaced = try run("a,A,1\nb,B,\ne,E,5\n", "--replace --force", on: 1)
         #expect(replaced.contains("would delete 1 of the 3 records"), "\(replaced)")
-        #expect(replaced.hasSuffix("\nCreated 1 record, updated 1, deleted 1, skipped 1 that were equal\n"))
+        #expect(replaced.hasSuffix("\nCreated 1 record, updated 1, deleted 1, skipped 1 that changed nothing\n"))
         try cluster.start(0)
         try await cluster.ready(0)
         try await cluster.converged(count: 0)

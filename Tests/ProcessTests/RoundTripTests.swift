@@ -99,7 +99,8 @@ struct RoundTripTests {
             let output = try run("import \(name).jsonl --collection items")
             #expect(output.contains("Kept values") && output.contains("size") && output.contains("gone"), "\(output)")
             #expect(try run("export --collection items --hidden keep") == whole)
-            #expect(try run("import \(name).jsonl --collection items --update").contains("skipped 1 that were equal"))
+            #expect(
+                try run("import \(name).jsonl --collection items --update").contains("skipped 1 that changed nothing"))
         }
         #expect(try await client.send("PATCH", "/api/items/tea", #"{"n": 3, "title": "T"}"#).status == 200)
         try run("import before.jsonl --collection items --replace")

@@ -32,11 +32,11 @@ package struct ImportTally: Sendable {
         guard !isDryRun else {
             let changes: String = target.updates ? ", update \(updated), delete \(deleted)" : ""
             return
-                "Would create \(created.counted(noun))\(changes), skip \(skipped) that \(target.updates ? "are equal" : "exist")"
+                "Would create \(created.counted(noun))\(changes), skip \(skipped) that \(target.updates ? "change nothing" : "exist")"
         }
         let changes: String = target.updates ? ", updated \(updated), deleted \(deleted)" : ""
         return
-            "Created \(created.counted(noun))\(changes), skipped \(skipped) that \(target.updates ? "were equal" : "existed")"
+            "Created \(created.counted(noun))\(changes), skipped \(skipped) that \(target.updates ? "changed nothing" : "existed")"
     }
 
     /// In a dry run: a line with the first ids for each kind of change.
