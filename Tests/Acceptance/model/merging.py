@@ -122,7 +122,7 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
 def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iterator[Choice]:
     news = [old for old in earlier if overrules(repeat, first, old)]
     last_delete = [old for old in earlier if old.change.deletes and old.stored and not old.is_twin_of(repeat)][-1:]
-    if repeat.change.deletes and (news or not first.change.deletes):
+    if repeat.change.deletes and news:
         yield "does its own part", repeat
     # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
