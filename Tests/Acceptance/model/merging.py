@@ -95,9 +95,7 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
         is_rescued = write.number <= rescued_until
         if write in firsts:
             yield from choices_of_repeat(write, firsts[write], log[:index])
-            # A compaction ends the record of the first execution, and merges with the repeat's as with any create.
-            compactions = [one for one in log if one.change.by == "compact" and one not in firsts[write].seen]
-            if write.creates and any(one not in write.seen and write not in one.seen for one in compactions):
+            if meets_compaction(write, firsts[write], log):
                 yield "does its own part", write
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
@@ -138,6 +136,13 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
     is_over_delete = repeat.creates and any(old.change.deletes and not first.knows(old) for old in repeat.seen)
     if is_over_life or is_over_delete:
         yield "counts at its own time", repeat
+
+
+def meets_compaction(repeat: Write, first: Write, log: list[Write]) -> bool:
+    """Whether the repeat creates a record that another node has compacted, and has not deleted before the repeat."""
+    deleted = {old for one in log if one.change.deletes and one.number < repeat.number for old in one.seen}
+    compactions = [one for one in {*log} - deleted if one.change.by == "compact" and one.knows(first)]
+    return repeat.creates and any(one not in repeat.seen and repeat not in one.seen for one in compactions)
 
 
 def overrules(repeat: Write, first: Write, other: Write) -> bool:
