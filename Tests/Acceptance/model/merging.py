@@ -94,9 +94,7 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
         meets_late = any(old.is_beyond or write.is_beyond for old in creates)
         is_rescued = write.number <= rescued_until
         if write in firsts:
-            yield from choices_of_repeat(write, firsts[write], log[:index])
-            if meets_compaction(write, firsts[write], log):
-                yield "does its own part", write
+            yield from choices_of_repeat(write, firsts[write], log)
         if is_concurrent and may_begin_anew(write):
             yield "begins anew", write
         if is_rescued and meets_late and begins(write):
@@ -117,7 +115,8 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
             yield "finds no row", write
 
 
-def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iterator[Choice]:
+def choices_of_repeat(repeat: Write, first: Write, log: list[Write]) -> Iterator[Choice]:
+    earlier = log[: log.index(repeat)]
     news = [old for old in earlier if overrules(repeat, first, old)]
     last_delete = [old for old in earlier if old.change.deletes and old.stored and not old.is_twin_of(repeat)][-1:]
     if repeat.change.deletes and news:
@@ -126,16 +125,29 @@ def choices_of_repeat(repeat: Write, first: Write, earlier: list[Write]) -> Iter
     is_apart = any(write.is_beyond for write in [*earlier, repeat])
     if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
         yield "does its own part", repeat
+    if meets_compaction(repeat, first, log):
+        yield "does its own part", repeat
     if repeat.creates or repeat.change.deletes:
         yield from (("gives way to a repeat", old) for old in news if old.change.deletes)
-    is_update = not repeat.creates and not repeat.change.deletes
-    is_over_life = (is_update or repeat.change.by == "undo") and any(
-        old.number > first.number or (not first.knows(old) and any(map(first.knows, filter(begins, old.seen))))
-        for old in repeat.seen if begins(old) or may_begin_anew(old)
-    )
     is_over_delete = repeat.creates and any(old.change.deletes and not first.knows(old) for old in repeat.seen)
-    if is_over_life or is_over_delete:
+    if is_over_delete or changes_successor(repeat, first, log):
         yield "counts at its own time", repeat
+
+
+def changes_successor(repeat: Write, first: Write, log: list[Write]) -> bool:
+    """Whether the record of the first execution has ended, and the repeat changes one that has begun since."""
+    if repeat.change.deletes or (repeat.creates and repeat.change.by != "undo"):
+        return False
+    firsts = first_executions(log)
+    born = max((firsts.get(old, old).number for old in {first, *first.seen} if begins(old)), default=0)
+    ends = [firsts.get(one, one).number for one in log if ends_life(one) and one.number > born]
+    # A compaction ends its record at the time of that one's create.
+    ends += [born_of(one) for one in log if one.change.by == "compact" and one.number > born]
+    return any(
+        any(end <= old.number for end in ends) or old.is_beyond or first.is_beyond
+        for old in repeat.seen if begins(old) or may_begin_anew(old)
+        if old.number > first.number or (not first.knows(old) and any(map(first.knows, filter(begins, old.seen))))
+    )
 
 
 def meets_compaction(repeat: Write, first: Write, log: list[Write]) -> bool:
@@ -158,6 +170,12 @@ def displaces(repeat: Write, first: Write, other: Write) -> bool:
 
 def begins(write: Write) -> bool:
     return write.creates or write.change.by == "compact"
+
+
+def ends_life(write: Write) -> bool:
+    """A create does if it replaces an expired record."""
+    is_over_expired = write.creates and bool(write.stored)
+    return write.change.deletes or write.change.by == "compact" or may_begin_anew(write) or is_over_expired
 
 
 def may_begin_anew(write: Write) -> bool:
@@ -231,7 +249,7 @@ def last_life(log: list[Write], case: Case, excuses: set[Excuse]) -> list[Write]
 
 def born_of(write: Write) -> int:
     """The number of the last create that it has seen."""
-    return max(old.number for old in write.seen if begins(old))
+    return max((old.number for old in write.seen if begins(old)), default=0)
 
 
 def is_heir(write: Write, log: list[Write], case: Case) -> bool:
