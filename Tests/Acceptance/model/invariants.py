@@ -187,9 +187,14 @@ class Audit:
 
     def judge_arrivals(
         self, key: Key, before: Record | None, after: Record | None, known: frozenset[Request],
-        arrived: frozenset[Request], rescued_until: int,
+        arrived: frozenset[Request], rescued_until: int, replaced: list[Record | None],
     ) -> None:
-        """A node with the `known` requests showed `before`. One of the new ones must have the right to each change."""
+        """A node with the `known` requests showed `before`. One of the new ones must have the right to each change.
+
+        Or the change brings back a value of a `replaced` record, which a repeat has hidden until now.
+        """
+        for old in filter(None, replaced) if before and after else []:
+            before = before | {name: old[name] for name in old if old[name] == after.get(name)}
         if not before or (after and not changed(before, after) and not ends_earlier(before, after)):
             return
         # A repeat counts at the time of its first execution, so what it has replaced may show again.

@@ -261,15 +261,18 @@ class World:
         raise Failure(f"{key} is {found}, and differences.md allows only {allowed[:6]}")
 
     def audit_merge(self, key: Key, hosts: list[Host], merged: Ideal, found: Record | None) -> None:
-        requests = merged.requests[key]
+        requests, names = merged.requests[key], [host.name for host in hosts]
+        firsts = first_executions(merged.log(key)) if key in KEYS else {}
         for host in hosts:
             # What a repeat has replaced comes back with its node, or with a first execution that has changed nothing.
-            news = [one for one in merged.writes.get(key, []) if one.is_away or one not in host.ideal.writes[key]]
-            awaited = {one.change.receipt for one in news if one.is_away or not (one.before or one.after)} - {None}
-            late = {one for one in requests if one.receipt in awaited}
+            news = merged.writes[key] - host.ideal.writes[key] if key in KEYS else frozenset()
+            replaced = [
+                repeat.before for repeat, first in firsts.items()
+                if (repeat.is_away and repeat.node in names) or (first in news and not (first.before or first.after))
+            ]
             known = host.ideal.requests[key]
             before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
-            self.audit.judge_arrivals(key, before, found, known, requests - known | late, self.rescued_until[key])
+            self.audit.judge_arrivals(key, before, found, known, requests - known, self.rescued_until[key], replaced)
         self.audit.judge_readers(key, found)
         self.count_merge(key, hosts, merged)
 
