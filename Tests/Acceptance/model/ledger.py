@@ -141,20 +141,32 @@ def follows(request: Request, other: Request, requests: frozenset[Request]) -> b
 def gives_way_to_equal(value: Value, requests: frozenset[Request]) -> bool:
     """Whether the value can have lost to a version that shows the same, which is no conflict. A delete shows nothing.
 
-    A node may receive each version of the other side by itself, so that one need not be the last.
+    A node may receive each version of the other side by itself, so that one need not be the last. A write that
+    has seen it must then have changed the value.
     """
     own, part = value.request, (value.field, value.element)
     apart = requests - executions_of(own, requests)
     apart = {one for one in apart if one not in own.seen and not follows(one, own, requests)}
+    # A delete from before the create of its record takes nothing from it.
+    creates = [one for one in {own, *own.seen} if one.after and not one.before]
+    born = max((min(twin.number for twin in executions_of(one, requests)) for one in creates), default=0)
 
     def wins(one: Request) -> bool:
         writes_it = value.element in one.elements if value.element else value.field in one.named
         writes_it |= any((other.field, other.element) == part and not other.is_increment for other in values_of(one))
-        return not one.after or one.restores or (writes_it and one.number > own.number)
+        return one.number > born if not one.after or one.restores else writes_it and one.number > own.number
+
+    def shows_it(one: Request) -> bool:
+        return value.is_in((one.after or EMPTY).get(value.field))
+
+    def is_outdated(version: Request) -> bool:
+        """What a delete or a new record leaves empty gives way to any create."""
+        is_unwritten = value.is_absence and (not version.after or version.restores)
+        return is_unwritten or any(not shows_it(one) and follows(one, version, requests) for one in requests)
 
     winners = set(filter(wins, apart))
-    versions = [one.after or EMPTY for one in apart if not winners.isdisjoint({one, *one.seen})]
-    return not value.is_increment and any(value.is_in(version.get(value.field)) for version in versions)
+    versions = [one for one in apart if shows_it(one) and not winners.isdisjoint({one, *one.seen})]
+    return not value.is_increment and any(map(is_outdated, versions))
 
 
 def is_total_of(total: int, base: Request | None, values: list[Value], requests: frozenset[Request]) -> bool:
