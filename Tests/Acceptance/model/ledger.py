@@ -236,7 +236,7 @@ class Ledger:
     def fate_of(self, value: Value, requests: frozenset[Request], found: Record | None) -> Fate | None:
         executions = executions_of(value.request, requests)
         first = min(one.number for one in executions)
-        totals = self.totals_with(executions, requests) if value.field == COUNTER else set()
+        totals = self.totals_with(value, requests) if value.field == COUNTER else set()
         for trace in self.traces[value.request.key].values():
             if trace.field == value.field and trace.number > first:
                 is_total = value.field == COUNTER and (trace.content or 0) in totals
@@ -255,8 +255,8 @@ class Ledger:
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
         return Fate.EXPIRED if has_expired else None
 
-    def totals_with(self, executions: set[Request], requests: frozenset[Request]) -> set[int]:
-        """A trace has a counter's total. These are the ones that nodes can have shown which had the request.
+    def totals_with(self, value: Value, requests: frozenset[Request]) -> set[int]:
+        """A trace has a counter's total. These are the ones that nodes can have shown which had the value.
 
         While two sides meet, a node may merge any version of the one with any of the other.
         """
@@ -264,22 +264,25 @@ class Ledger:
             return sum({one.receipt or one: one.add for one in some}.values())
 
         def on_top(some: Collection[Request], known: Collection[Request]) -> set[int]:
-            """What they add to the other side's total: all, or only what none of their assignments has seen."""
-            erased = {old for one in some if one in resets for old in one.seen}
-            return {added(news(some, known)), added(news({*some} - erased, known))}
+            """What none of their assignments has seen counts on the other side. A repeat may be void."""
+            erasers = [resets.intersection(some), (resets - repeats).intersection(some)]
+            return {added(news({*some}.difference(*(one.seen for one in by)), known)) for by in erasers}
 
-        counts = [value for one in requests for value in values_of(one) if value.field == COUNTER]
-        resets = {value.request for value in counts if not value.is_increment}
+        executions = executions_of(value.request, requests)
+        counts = [count for one in requests for count in values_of(one) if count.field == COUNTER]
+        resets = {count.request for count in counts if not count.is_increment}
         resets |= {one for one in requests if not one.before}
+        repeats = {one for one in resets if not is_first(one, requests)}
         shown = [({one, *one.seen}, one.after) for one in requests if one.after]
-        shown += self.merges[next(iter(executions)).key]
+        shown += self.merges[value.request.key]
         own = [(known, record[COUNTER]) for known, record in shown if not executions.isdisjoint(known)]
         others = [({one, *one.seen}, one.after[COUNTER]) for one in requests if one.after]
         totals = {total for _, total in own}
         for (known, total), (other, its_total) in itertools.product(own, others):
             if executions.isdisjoint(other) and not other <= known:
                 totals |= {total + amount for amount in on_top(other, known)}
-                totals |= {its_total + amount for amount in on_top(known, other)}
+                # The other side's total has nothing of an assignment on this one.
+                totals |= {its_total + amount for amount in on_top(known, other) if value.is_increment}
         return totals
 
 
