@@ -16,6 +16,7 @@ from model.invariants import Caveat
 from model.ledger import RareCase
 from model.loss_scripts import LOSSES
 from model.machine import Run
+from model.repeat_ends import ENDS, delete_beside_repeated_assignment
 from model.repeat_scripts import REPEATS
 from model.scenes import scene
 from model.scripts import BREACHES, DIFFERENCES
@@ -81,13 +82,21 @@ def test_the_invariants_hold_when(name: str) -> None:
 
 
 @pytest.mark.isolated("net")
-@pytest.mark.parametrize("name", REPEATS)
+@pytest.mark.parametrize("name", REPEATS | ENDS)
 def test_a_request_with_a_key_counts_once_when(name: str) -> None:
     prepare_network()
     with scene() as played:
-        REPEATS[name](played, *played.world.hosts)
+        (REPEATS | ENDS)[name](played, *played.world.hosts)
         assert played.world.tally.twins, "no second node has executed the request"
         assert not played.world.tally.rare_cases
+
+
+@pytest.mark.isolated("net")
+def test_a_deleted_count_may_lack_an_increment_that_only_a_repeat_has_seen() -> None:
+    prepare_network()
+    with scene() as played:
+        delete_beside_repeated_assignment(played, *played.world.hosts)
+        assert list(played.world.tally.rare_cases) == [RareCase.MISCOUNTED]
 
 
 def test_each_route_and_command_has_a_step_or_a_reason(tmp_path: pathlib.Path) -> None:

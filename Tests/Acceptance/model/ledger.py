@@ -12,7 +12,7 @@ import collections
 import dataclasses
 import enum
 import itertools
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Callable, Collection, Iterable, Iterator
 
 from harness.clients import Record
 
@@ -42,6 +42,7 @@ class RareCase(enum.Enum):
     SURVIVOR = "A record that only an absent node has survives a `drop`"
     ASSIGNED_AGAIN = "The nodes may remove that conflict once the counter has the assigned value again"
     SURPLUS_CONFLICT = "a repeat can leave one too many"
+    MISCOUNTED = "can be off by an increment"
 
 
 @dataclasses.dataclass(frozen=True)
@@ -78,6 +79,7 @@ class Trace:
     fate: Fate
     field: str
     content: object
+    is_of_delete: bool = False
 
 
 def values_of(request: Request) -> Iterator[Value]:
@@ -192,8 +194,9 @@ def is_total_of(total: int, base: Request | None, values: list[Value], requests:
 
 
 class Ledger:
-    def __init__(self, fates: collections.Counter[Fate]) -> None:
+    def __init__(self, fates: collections.Counter[Fate], note_rare_case: Callable[[RareCase, object], None]) -> None:
         self.fates = fates
+        self.note_rare_case = note_rare_case
         self.traces: dict[Key, dict[str, Trace]] = collections.defaultdict(dict)
         # What nodes with these requests have shown after they met.
         self.merges: dict[Key, list[tuple[frozenset[Request], Record]]] = collections.defaultdict(list)
@@ -203,7 +206,8 @@ class Ledger:
 
     def note_conflict(self, number: int, conflict: Record) -> None:
         key, field, lost = f"{conflict['collection']}/{conflict['id']}", conflict["field"], conflict["lost"]
-        self.traces[key].setdefault(f"{field} {conflict['at']} {lost}", Trace(number, Fate.CONFLICT, field, lost))
+        trace = Trace(number, Fate.CONFLICT, field, lost, is_of_delete=conflict["kept"] is None)
+        self.traces[key].setdefault(f"{field} {conflict['at']} {lost}", trace)
 
     def note_rescued(self, number: int, key: Key, record: Record) -> None:
         """A rescued record leaves out its nulls."""
@@ -253,25 +257,27 @@ class Ledger:
         if gives_way_to_equal(value, requests):
             return Fate.EQUAL
         has_expired = any(one.after and not unexpired(one.after) for one in requests - value.request.seen)
-        return Fate.EXPIRED if has_expired else None
+        if has_expired:
+            return Fate.EXPIRED
+        short = {total - amount for total in totals for amount in erased_by_repeats(value, requests)}
+        for trace in self.traces[key].values():
+            if trace.field == COUNTER and trace.is_of_delete and trace.number > first and trace.content in short:
+                self.note_rare_case(RareCase.MISCOUNTED, (key, trace.content))
+                return trace.fate
+        return None
 
     def totals_with(self, value: Value, requests: frozenset[Request]) -> set[int]:
         """A trace has a counter's total. These are the ones that nodes can have shown which had the value.
 
         While two sides meet, a node may merge any version of the one with any of the other.
         """
-        def added(some: Iterable[Request]) -> int:
-            return sum({one.receipt or one: one.add for one in some}.values())
-
         def on_top(some: Collection[Request], known: Collection[Request]) -> set[int]:
             """What none of their assignments has seen counts on the other side. A repeat may be void."""
             erasers = [resets.intersection(some), (resets - repeats).intersection(some)]
             return {added(news({*some}.difference(*(one.seen for one in by)), known)) for by in erasers}
 
         executions = executions_of(value.request, requests)
-        counts = [count for one in requests for count in values_of(one) if count.field == COUNTER]
-        resets = {count.request for count in counts if not count.is_increment}
-        resets |= {one for one in requests if not one.before}
+        resets = set(filter(resets_count, requests))
         repeats = {one for one in resets if not is_first(one, requests)}
         shown = [({one, *one.seen}, one.after) for one in requests if one.after]
         shown += self.merges[value.request.key]
@@ -284,6 +290,27 @@ class Ledger:
                 # The other side's total has nothing of an assignment on this one.
                 totals |= {its_total + amount for amount in on_top(known, other) if value.is_increment}
         return totals
+
+
+def resets_count(request: Request) -> bool:
+    return not request.before or any(one.field == COUNTER and not one.is_increment for one in values_of(request))
+
+
+def erased_by_repeats(value: Value, requests: frozenset[Request]) -> Iterator[int]:
+    """For each repeated assignment under this value, the sum of the increments that only the repeat has seen."""
+    resets = {one for one in requests if resets_count(one) and is_first(one, requests)}
+    past = {value.request, *value.request.seen}
+    for repeat in [one for one in requests if COUNTER in one.named and not is_first(one, requests)]:
+        first = min(executions_of(repeat, requests), key=lambda one: one.number)
+        is_replaced = any(one is not first and follows(one, repeat, requests) for one in resets & past)
+        unseen = news(repeat.seen.difference(*(one.seen for one in resets & repeat.seen)), first.seen)
+        if not is_replaced:
+            yield added(unseen)
+
+
+def added(requests: Iterable[Request]) -> int:
+    """The executions of one request count once."""
+    return sum({one.receipt or one: one.add for one in requests}.values())
 
 
 def news(requests: Collection[Request], known: Collection[Request]) -> list[Request]:

@@ -97,7 +97,7 @@ class World:
         self.hosts = [Host(self.folder, number, transport, retention) for number in NUMBERS]
         self.tally = tally
         self.audit = Audit(tally.caveats)
-        self.ledger = Ledger(tally.fates)
+        self.ledger = Ledger(tally.fates, self.note_rare_case)
         # The collections and keys whose last drop or compaction may have missed a replica, with its time.
         self.ended: dict[str, str] = {}
         # The keyed requests that have found no record, and have left none.

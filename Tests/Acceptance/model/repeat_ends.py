@@ -1,0 +1,74 @@
+"""Short histories at the edges of the exceptions for a repeat whose record is deleted, compacted or created twice."""
+
+from harness.clients import same
+
+from .admin import compact
+from .history import undo_to
+from .hosts import Host
+from .pasts import cut, rejoin, stop
+from .repeat_scripts import meet
+from .repeats import begin
+from .scenes import KEY, Scene
+from .scripts import Script, expect
+from .writes import delete
+
+ENDS: dict[str, Script] = {}
+
+
+def end(script: Script) -> Script:
+    ENDS[script.__name__] = script
+    return script
+
+
+@end
+def a_created_record_is_compacted_and_deleted_in_between(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    scene.write_with_key(a, add=5, title="t1")
+    scene.take(b, compact)
+    scene.take(b, delete)
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    c.client().expect(404, f"GET /api/{KEY}")
+
+
+@end
+def its_node_has_created_the_id_too(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The two records merge, so the repeat changes no successor of the first one."""
+    cut(scene.world, c)
+    scene.write_with_key(a, title="paid")
+    scene.write(c, text="own")
+    scene.write(a, title="refunded")
+    scene.repeat(c)
+    stop(scene.world, c, kills=True)
+    meet(scene, c, title="refunded", text="own")
+
+
+@end
+def an_undo_restores_a_value_and_its_repeat_deletes(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.take(c, delete)
+    then = scene.write(a, title="paid")
+    scene.write(a, title="refunded")
+    scene.write(c, text="own")
+    scene.take(a, begin, lambda turn: undo_to(turn, then))
+    scene.repeat(c)
+    c.client().expect(404, f"GET /api/{KEY}")
+    rejoin(scene.world, c)
+    expect(c, title=None, text="own")
+
+
+def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The 22 count on top of the first execution. The delete takes the offsets that tell this."""
+    scene.write(a, hits=100)
+    cut(scene.world, c)
+    scene.write(a, add=22)
+    scene.write_with_key(c, hits=6_000)
+    scene.repeat(a)
+    rejoin(scene.world, c)
+    cut(scene.world, b)
+    scene.write(a, add=38)
+    expect(a, hits=6_060)
+    scene.take(b, delete)
+    rejoin(scene.world, b)
+    same([one["lost"] for one in b.client().get("/api/_conflicts").json if one["kept"] is None], [6_038], "the count")
