@@ -251,7 +251,8 @@ class Audit:
         """Whether the text stood in a record of the user, or in one that staff gave to the user meanwhile."""
         holders = [one for one in self.requests if text in texts(one.after)]
         theirs = [one for one in self.requests if reaches(user, "read", collection_of(one.key), one.after)]
-        return bool({*holders} & {*theirs}) or any(hands_over(one, holder) for one in theirs for holder in holders)
+        handovers = (hands_over(one, holder, self.requests) for one in theirs for holder in holders)
+        return bool({*holders} & {*theirs}) or any(handovers)
 
 
 def first_living_create(requests: frozenset[Request], arrived: frozenset[Request]) -> int:
@@ -268,10 +269,20 @@ def has_grant(requests: frozenset[Request], name: str, value: object) -> bool:
     return any(one.grants(name, value) and (one.before or {}).get(name) != value for one in requests - outdated)
 
 
-def hands_over(request: Request, other: Request) -> bool:
-    """Whether a request names the owner or team of a record that another one writes concurrently."""
-    if request.key != other.key or request in other.seen or other in request.seen:
+def hands_over(request: Request, other: Request, requests: list[Request]) -> bool:
+    """Whether a request names the owner or team of a record that another one writes concurrently.
+
+    That one is also unaware of a value that the repeat of an earlier request has replaced.
+    """
+    if request.key != other.key or other in request.seen:
         return False
     values = [(name, request.after[name]) for name in OWNERSHIP if request.after.get(name)]
+    if request in other.seen:
+        earlier = {one.receipt for one in requests if one.receipt and one.number < request.number}
+        repeats = [one for one in other.seen if request in one.seen and (one.receipt in earlier or one.repeats_idle)]
+        values = [
+            (name, value) for name, value in values
+            if any(one.before and one.after and one.before[name] == value != one.after[name] for one in repeats)
+        ]
     is_same_record = not request.follows_delete_of(other) and not other.follows_delete_of(request)
     return is_same_record and any(request.grants(*value) or request.revives(*value) for value in values)

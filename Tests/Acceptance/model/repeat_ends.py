@@ -7,8 +7,8 @@ from .history import undo_to
 from .hosts import Host
 from .pasts import cut, rejoin, stop
 from .repeat_scripts import meet
-from .repeats import begin
-from .scenes import KEY, Scene
+from .repeats import begin, execution_of
+from .scenes import KEY, Scene, plan_of
 from .scripts import Script, expect
 from .writes import delete
 
@@ -56,6 +56,19 @@ def an_undo_restores_a_value_and_its_repeat_deletes(scene: Scene, a: Host, b: Ho
     c.client().expect(404, f"GET /api/{KEY}")
     rejoin(scene.world, c)
     expect(c, title=None, text="own")
+
+
+@end
+def an_owner_writes_whom_only_the_repeat_has_kept(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """Without the repeat, the text would have come from another node, beside the handover."""
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.take(a, lambda turn: begin(turn, execution_of(turn, {KEY: plan_of(turn, 0, {"author": "ann"})})))
+    scene.write(c, "office", author="ben")
+    scene.repeat(c)
+    scene.write(c, text="t1")
+    rejoin(scene.world, c)
+    expect(a, author="ben", text="t1")
 
 
 def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -> None:
