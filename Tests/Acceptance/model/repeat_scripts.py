@@ -461,6 +461,21 @@ def an_undo_finds_nothing_to_do_and_its_repeat_changes_the_owner(scene: Scene, a
 
 
 @repeated
+def an_undo_finds_nothing_to_do_and_its_repeat_restores(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old", add=5)
+    cut(scene.world, c)
+    scene.send_with_key(a, plan_delete)
+    gone = scene.world.outputs["times"][-1]
+    scene.take(a, begin, lambda turn: undo_to(turn, gone))
+    scene.repeat(c, count=2)
+    expect(c, title="old")
+    rejoin(scene.world, c)
+    for host in scene.world.hosts:
+        host.client().expect(404, f"GET /api/{KEY}")
+        same(host.client().get("/api/_conflicts").json, [], f"the conflicts on {host.name}")
+
+
+@repeated
 def an_undo_goes_back_to_a_time_between_both(scene: Scene, a: Host, b: Host, c: Host) -> None:
     scene.write(a, title="open")
     cut(scene.world, c)

@@ -86,8 +86,9 @@ package struct Remerge {
         found += theirs.losses(to: ours, in: both, isContested: &isContested) { field, stamp in
             executions.stamps(of: field, stamp).contains(where: ours.hasMark)
         }
+        // A stamp of the time 0 is that of a request which has written nothing.
         for conflict in found + ours.assignments(meeting: theirs, in: both)
-        where !conflicts.contains(where: { isSame($0, conflict) }) {
+        where conflict.stamp.time > .zero && !conflicts.contains(where: { isSame($0, conflict) }) {
             conflicts.append(conflict)
         }
     }

@@ -118,13 +118,14 @@ struct StampAliases {
     func meetsSuccessor(_ effect: Receipt.Effect, of first: Receipt.Effect, in versions: [UserRecord]) -> Bool {
         guard !effect.isCreate, !effect.deletes, !first.deletes else { return false }
         // One that has found nothing to change does not tell its record.
-        guard first.stamp.time > .zero || first.date < self[effect.life] else { return false }
+        guard !first.isIdle || first.date < self[effect.life] else { return false }
         return versions.contains { $0.lives.contains(effect.life) && self[first.life] < end($0.since) }
     }
 
     /// A repeat that has itself ended a life or a delete from after the first execution keeps its own time. Otherwise it
-    /// would end its own record. That is right only if a delete has seen the first execution.
+    /// would end its own record. That is right only if a delete has seen the first execution, or that has left the record deleted.
     private func canDate(_ stamp: Stamp, to first: Stamp, in versions: [UserRecord]) -> Bool {
+        guard first.time > .zero else { return true }
         let holders: [UserRecord] = versions.filter { version in
             !version.isDeleted && version.lives.contains { $0 == stamp || originals[$0] == stamp }
         }

@@ -12,7 +12,7 @@ internal import Transport
 ///     key           u16 length, bytes
 ///     flags         u8    bit 0 a create; bit 1 a time follows; bit 2 a life follows; bit 3 a digest follows
 ///     time          u64   else that of the register's stamp, which also has the origin
-///     life          stamp else that of the effect
+///     life          stamp else that of the effect; with the time 0, the `since` that the execution has found
 ///     digest        u32   else 0
 ///     written       u8 count, and that many u16
 ///     steps         u16 count, and for each: index u16, status u8
@@ -62,6 +62,7 @@ extension Receipt.Effect {
         bytes.append(bigEndian: UInt16(key.text.utf8.count))
         bytes += key.text.utf8
         let hasTime: Bool = stamp.time != register.time
+        let life: Stamp = isIdle ? since : life
         let hasLife: Bool = life != Stamp(time: stamp.time, origin: register.origin)
         bytes.append((isCreate ? 1 : 0) | (hasTime ? 2 : 0) | (hasLife ? 4 : 0) | (mergedDigest != 0 ? 8 : 0))
         if hasTime { bytes.append(bigEndian: stamp.time.rawValue) }
@@ -93,6 +94,7 @@ extension Receipt.Effect {
         let time: HybridTime = flags & 2 != 0 ? HybridTime(rawValue: try reader.integer()) : register.time
         let stamp = Stamp(time: time, origin: register.origin)
         self.init(header: header, key: key, stamp: stamp, life: flags & 4 != 0 ? try Stamp(from: &reader) : stamp)
+        if isIdle { swap(&life, &since) }
         receiptStamp = register
         isCreate = flags & 1 != 0
         if flags & 8 != 0 { mergedDigest = try reader.integer() }

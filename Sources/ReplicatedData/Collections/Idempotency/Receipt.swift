@@ -16,6 +16,8 @@ package struct Receipt {
         var receiptStamp: Stamp = .least
         /// The life that the writes belong to.
         var life: Stamp
+        /// For one that `isIdle`: that of the record which it has found.
+        var since: Stamp = .least
         /// Whether the execution has begun that life.
         var isCreate: Bool = false
         /// The writes to the record, by their places in the request.
@@ -89,13 +91,17 @@ package struct Receipt {
 extension Receipt.Effect {
     var deletes: Bool { steps.last?.status == .deleted }
 
-    /// When it was executed. One that has found nothing to change has no stamp of its own.
-    var date: Stamp { stamp.time == .zero ? receiptStamp : stamp }
+    /// Whether it has found nothing to change. Its stamp then has the time 0.
+    var isIdle: Bool { stamp.time == .zero }
+
+    /// When it was executed.
+    var date: Stamp { isIdle ? receiptStamp : stamp }
 
     /// The stamp that this repeat stands for. An undo may delete on one node and not on another, and the first one counts.
-    /// A delete ends nothing if the first execution has found nothing to do.
+    /// If that had nothing to do, a delete ends only what had ended before, and a restored life precedes all deletes.
     func date(after first: Self) -> Stamp {
-        if deletes, first.stamp.time == .zero { return .least }
+        if first.isIdle, deletes { return first.since }
+        if first.isIdle, first.deletes, isCreate { return first.stamp }
         let next: Stamp = deletes ? first.life : first.stamp
         guard deletes != first.deletes, next.time > .zero else { return first.date }
         return next.predecessor

@@ -149,7 +149,10 @@ extension RecordWriter {
         let header = Receipt.Header(
             execution: UInt64(truncatingIfNeeded: seed.hash([])), fingerprint: key.fingerprint, writer: terms.writer,
             writeCount: writes.count)
-        let effects: [Receipt.Effect] = plan.effects(of: open, in: writes, header)
+        var effects: [Receipt.Effect] = plan.effects(of: open, in: writes, header)
+        for index in effects.indices where effects[index].isIdle {
+            effects[index].since = try record(effects[index].key)?.row.record?.since ?? .least
+        }
         // The writes mostly share one stamp. One that is ahead would keep the receipt's tombstone from being collected.
         let common: Stamp = plan.rows.reduce(stamp) { min($0, $1.new.header.latestStamp) }
         let expiry: RecordWrite.Value = TimeToLive.milliseconds(key.receiptMilliseconds).field(at: wallReading)

@@ -242,7 +242,7 @@ extension Conflict {
     fileprivate func twins(among effects: [Receipt.Effect]) -> [Conflict] {
         guard let own = effects.first(where: { $0.stamp == stamp }) else { return [] }
         let isMerging: Bool = lost.type == .json || own.increments.contains { $0.field == field }
-        return effects.filter { $0.stamp != stamp && $0.stamp.time > .zero }
+        return effects.filter { $0.stamp != stamp && !$0.isIdle }
             .filter { !isMerging || $0.mergedDigest == own.mergedDigest }
             .map { Conflict(key: key, field: field, lost: lost, kept: kept, stamp: $0.stamp) }
     }
