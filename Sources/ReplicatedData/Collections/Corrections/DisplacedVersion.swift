@@ -13,18 +13,15 @@ package struct DisplacedVersion: Sendable {
     /// A first execution may have waited so long for its disk, and so be missing in a node's data of that time.
     private static let graceMilliseconds: Int64 = 60_000
 
-    /// Short values stay, since a conflict names the owner that all versions had.
-    fileprivate static let maxUnchangedBytes: Int = 256
-
     package let id: ID
-    /// The record before the write, without the counters, sets and long values that the write has left alone.
+    /// The record before the write. It has to be whole, since its marks stand for all its fields.
     package let row: EncodedRow
 
     /// `nil`: the write has replaced nothing, as an increment or a first create.
-    init?(_ old: UserRecord, by new: UserRecord, at time: HybridTime) {
-        guard let lost = old.presence == new.presence ? old.fields(replacedIn: new) : old else { return nil }
+    init?(_ old: EncodedRow, by new: EncodedRow, at time: HybridTime) {
+        guard let before = old.record, let after = new.record, before.isReplaced(in: after) else { return nil }
         id = ID(time: time, record: old.key)
-        row = EncodedRow(lost)
+        row = old
     }
 
     /// The times of the versions that a node still needs. It has the receipts of all replicas up to `caughtUpTo`.
@@ -49,24 +46,13 @@ extension UserRecord {
         }
     }
 
-    /// The `row` of a displaced version; `nil`: the next version hides no value and no element.
-    fileprivate func fields(replacedIn next: UserRecord) -> UserRecord? {
-        var names: Set<ArraySlice<UInt8>> = []
-        for field in next.fields where field.stamp > latestStamp {
-            let isWritten: Bool = fields.shown(field.name).map { $0.stamp != .least } == true
-            if isWritten || entryFieldNames.contains(field.name) { names.insert(field.name) }
+    /// Whether the next version hides the life, a value or an element of this one.
+    fileprivate func isReplaced(in next: UserRecord) -> Bool {
+        let last: Stamp = latestStamp
+        func hasValue(_ name: ArraySlice<UInt8>) -> Bool {
+            fields.shown(name).map { $0.stamp != .least } == true || entryFieldNames.contains(name)
         }
-        for entry in next.entries where entry.stamp > latestStamp && entry.isElement && shown(entry) != nil {
-            names.insert(entry.fieldName)
-        }
-        guard !names.isEmpty else { return nil }
-        let merging: [ArraySlice<UInt8>] = entryFieldNames
-        func isKept(_ field: Field) -> Bool {
-            names.contains(field.name)
-                || field.value.bytes.count <= DisplacedVersion.maxUnchangedBytes && !merging.contains(field.name)
-        }
-        return UserRecord(
-            key: key, presence: presence, since: since, fields: fields.filter(isKept),
-            entries: entries.filter { names.contains($0.concernedField) }, marks: marks)
+        return presence != next.presence || next.fields.contains { $0.stamp > last && hasValue($0.name) }
+            || next.entries.contains { $0.stamp > last && $0.isElement && shown($0) != nil }
     }
 }

@@ -64,9 +64,8 @@ extension RecordWriter {
             }
             result.outcomes = progress.outcomes
         }
-        for (old, new) in result.rows {
-            guard let before = old.map(row(of:))?.record, let after = new.record else { continue }
-            if let version = DisplacedVersion(before, by: after, at: stamp.time) { result.displaced.append(version) }
+        result.displaced = result.rows.compactMap { old, new in
+            old.flatMap { DisplacedVersion(row(of: $0), by: new, at: stamp.time) }
         }
         result.rows.append((found?.stored, EncodedRow(receipt)))
         return result
