@@ -61,8 +61,10 @@ struct IdleRepeatTests {
         write(.delete, on: 0)
         write(.delete, on: 0, key: 1)
         write(.delete, on: 1, key: 1)
-        _ = nodes[1].merge([try #require(nodes[0].rows[record.text])], at: tick())
-        _ = nodes[1].restart(tick(), shareWriter: 200)
+        for node in nodes.indices {
+            _ = nodes[node].merge([try #require(nodes[1 - node].rows[record.text])], at: tick())
+            _ = nodes[node].restart(tick(), shareWriter: 200 + UInt64(node))
+        }
         expectNothingAfterMeeting(from: 0)
     }
 }
