@@ -130,7 +130,7 @@ struct StampAliases {
             !version.isDeleted && version.lives.contains { $0 == stamp || originals[$0] == stamp }
         }
         return holders.isEmpty || holders.contains { !end($0.since).isEndByCreate || end($0.since) <= first }
-            || versions.contains { $0.isDeleted && $0.hasMark(for: first) }
+            || versions.contains { ($0.isDeleted || $0.since > stamp) && $0.hasMark(for: first) }
     }
 }
 
