@@ -85,3 +85,23 @@ def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -
     scene.take(b, delete)
     rejoin(scene.world, b)
     same([one["lost"] for one in b.client().get("/api/_conflicts").json if one["kept"] is None], [6_038], "the count")
+
+
+@end
+def a_long_value_of_a_queue_loses_to_a_write_on_the_second_node(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """The later repeats leave versions that lack the long value, and whose marks cover its repeat."""
+    long = "by card" * 50
+    scene.write(a, title="open")
+    stop(scene.world, b)
+    cut(scene.world, c)
+    scene.write_with_key(a, title="paid", text=long)
+    scene.write_with_key(a, title="packed")
+    scene.write_with_key(a, title="shipped")
+    scene.write(c, text="by cash")
+    scene.repeat(c, count=3)
+    stop(scene.world, a)
+    c.set_cut(False)
+    rejoin(scene.world, b)
+    stop(scene.world, c)
+    rejoin(scene.world, a)
+    meet(scene, c, lost=(long,), title="shipped", text="by cash")
