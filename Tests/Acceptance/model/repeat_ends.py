@@ -10,7 +10,7 @@ from .repeat_scripts import meet
 from .repeats import begin, execution_of
 from .scenes import KEY, Scene, plan_of
 from .scripts import Script, expect
-from .writes import delete
+from .writes import delete, plan_delete
 
 ENDS: dict[str, Script] = {}
 
@@ -105,3 +105,24 @@ def a_long_value_of_a_queue_loses_to_a_write_on_the_second_node(scene: Scene, a:
     stop(scene.world, c)
     rejoin(scene.world, a)
     meet(scene, c, lost=(long,), title="shipped", text="by cash")
+
+
+@end
+def the_id_of_a_deleted_queue_is_used_while_the_second_node_is_down(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    """`a` never gets the tombstone that has seen the first execution, and the others forget it."""
+    scene.write(a, title="open")
+    cut(scene.world, c)
+    scene.write_with_key(c, add=-30, title="paid")
+    scene.take(a, delete)
+    scene.send_with_key(c, plan_delete)
+    scene.repeat(a, count=2)
+    stop(scene.world, c, kills=True)
+    stop(scene.world, a)
+    rejoin(scene.world, c)
+    scene.write(b, add=26, text="new")
+    for host in [b, c]:
+        stop(scene.world, host)
+        rejoin(scene.world, host)
+    rejoin(scene.world, a)
+    scene.write(c, hits=4_000)
+    expect(a, title=None, text="new", hits=4_000)
