@@ -29,6 +29,15 @@ def test_a_given_file_is_measured_at_two_sizes(tmp_path: pathlib.Path) -> None:
     assert report["ratios"]["the worst job at ten times the size: time"]["teas"] > 0
 
 
+def test_a_job_pays_for_its_own_checkpoint(tmp_path: pathlib.Path) -> None:
+    """Only the larger size fills the log enough for a checkpoint. Each of its pages is written twice."""
+    report = run(tmp_path, "--records", "20000", "--shapes", "long", "--jobs", "update")
+    small, large = (row["cost"]["written_bytes"] for row in report["rows"] if row["name"].startswith("import --update"))
+    if not report["rows"][0]["floor"]["written_bytes"]:
+        pytest.skip("a tmpfs counts no bytes")
+    assert large / small < 11
+
+
 @pytest.mark.extended
 def test_every_job_has_a_cost_and_a_floor(tmp_path: pathlib.Path) -> None:
     report = run(tmp_path, "--records", "600", "--shapes", "narrow", "--one-size")

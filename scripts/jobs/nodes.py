@@ -1,7 +1,9 @@
 """A node that stands alone, or two that form a cluster, and the cost of what they are given to do."""
 import contextlib
 import json
+import os
 import sqlite3
+import struct
 import time
 from collections.abc import Callable, Iterator, Mapping
 from pathlib import Path
@@ -33,6 +35,26 @@ PEER_QUIET_SECONDS: float = 3.1
 STEP_SECONDS: float = 0.1
 # Nodes that use more than this share of a core are at work.
 IDLE_CORES: float = 0.05
+LOG_HEADER_BYTES: int = 32
+FRAME_HEADER_BYTES: int = 24
+
+
+def _cpu_seconds(pid: int) -> float:
+    # The id of a process's CPU clock, as `clock_getcpuclockid` makes it. /proc has only whole ticks.
+    return time.clock_gettime(~pid << 3 | 2)
+
+
+def _uncopied_bytes(database: Path) -> int:
+    """What a checkpoint would write now. The layouts are in https://sqlite.org/walformat.html.
+
+    Closing the log's index ends this process's locks on it, so no transaction of this process may be open.
+    """
+    with open(f"{database}-shm", "rb") as index, open(f"{database}-wal", "rb") as log:
+        page_bytes, frame_count, copied_count = struct.unpack("=14xHI76xI", index.read(100))
+        # Each frame begins with the number of its page.
+        pages = {os.pread(log.fileno(), 4, LOG_HEADER_BYTES + frame * (FRAME_HEADER_BYTES + page_bytes))
+                 for frame in range(copied_count, frame_count)}
+    return int(len(pages) * page_bytes)
 
 
 class Nodes(Ours):
@@ -68,10 +90,14 @@ class Nodes(Ours):
         return self.command("apply", file, "--yes")
 
     def used(self) -> list[Cost]:
-        """What each node has used since its start."""
-        # The id of a process's CPU clock, as `clock_getcpuclockid` makes it. /proc has only whole ticks.
-        return [Cost(time.clock_gettime(~server.pid << 3 | 2), server.written_bytes())
-                for server in self.servers.values()]
+        """What each node has used since its start.
+
+        A page in the log counts as copied already. Otherwise a job would pay for the checkpoint of the job before it,
+        and a small job for none.
+        """
+        return [Cost(_cpu_seconds(server.pid),
+                     server.written_bytes() + _uncopied_bytes(self._node_directory(node) / "node.db"))
+                for node, server in self.servers.items()]
 
     def measure(self, job: Callable[[], Cost], leaves_work: bool = True) -> Cost:
         """The time of the job's programs and of all nodes, and the bytes of the node that writes most."""
@@ -85,7 +111,7 @@ class Nodes(Ours):
     def rest(self) -> None:
         """Returns when the nodes have had nothing to do for a while."""
         def cpu_seconds() -> float:
-            return sum(one.cpu_seconds for one in self.used())
+            return sum(_cpu_seconds(server.pid) for server in self.servers.values())
 
         last, last_work = cpu_seconds(), time.monotonic()
 
