@@ -19,6 +19,7 @@ SQL_ROW: str = "a row by SQL and the next PATCH, beside a PATCH"
 # A request is repeated for so long, within these counts.
 SECONDS: float = 0.1
 COUNTS: range = range(3, 200)
+TURN_COUNT: int = 15
 PATH: str = f"/api/{COLLECTION}"
 VIEW: str = f"SELECT customer AS id, sum(amount) AS amount FROM {COLLECTION} GROUP BY customer"
 # The routes and the commands that read no record.
@@ -65,8 +66,10 @@ class Timer:
     def cost(self, action: Callable[[], object]) -> Cost:
         return mean(lambda job: self._nodes.measure(job, leaves_work=False), action)
 
-    def median_cost(self, action: Callable[[], object]) -> Cost:
-        return sorted((self.cost(action) for _ in range(5)), key=lambda cost: cost.cpu_seconds)[2]
+    def in_turns(self, action: Callable[[], object], floor: Callable[[], object]) -> tuple[Cost, Cost]:
+        """The costs of the turn with the median ratio. A slow moment of the machine meets both sides of a turn."""
+        turns = [(self.cost(action), self.cost(floor)) for _ in range(TURN_COUNT)]
+        return sorted(turns, key=lambda turn: turn[0].cpu_seconds / turn[1].cpu_seconds)[TURN_COUNT // 2]
 
     def add(self, table: str, name: str, cost: Cost, floor: Cost) -> None:
         self.rows.append(Row(name, table, self._record_count, cost, floor))
@@ -223,7 +226,7 @@ def among_collections(program: str, directory: Path) -> list[Row]:
             # The first write by SQL makes the node verify its derived data, which then rests for at least ten seconds.
             write_both()
             nodes.rest()
-            timer.add(COLLECTIONS, SQL_ROW, timer.median_cost(write_both), timer.median_cost(patch))
+            timer.add(COLLECTIONS, SQL_ROW, *timer.in_turns(write_both, patch))
         for path in FIXED_ROUTES:
             timer.get(path, table=COLLECTIONS)
         for line in FIXED_COMMANDS:
