@@ -192,7 +192,10 @@ class Audit:
         """A node with the `known` requests showed `before`. One of the new ones must have the right to each change.
 
         Or the change brings back a value of a `replaced` record, which a repeat has hidden until now.
+        `None` is the delete that the repeat of an idle undo has hidden.
         """
+        if not after and None in replaced:
+            return
         for old in filter(None, replaced) if before and after else []:
             before = before | {name: old[name] for name in old if old[name] == after.get(name)}
         if not before or (after and not changed(before, after) and not ends_earlier(before, after)):

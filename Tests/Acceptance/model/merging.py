@@ -117,12 +117,15 @@ def choices(log: list[Write], rescued_until: int) -> Iterator[Choice]:
 
 def choices_of_repeat(repeat: Write, first: Write, log: list[Write]) -> Iterator[Choice]:
     earlier = log[: log.index(repeat)]
+    # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
+    is_apart = any(write.is_beyond for write in [*earlier, repeat])
+    if repeat.creates and first.change.deletes and not (first.stored or repeat.stored or is_apart):
+        # An undo has found nothing to do, so its repeat restores nothing.
+        return
     news = [old for old in earlier if overrules(repeat, first, old)]
     last_delete = [old for old in earlier if old.change.deletes and old.stored and not old.is_twin_of(repeat)][-1:]
     if repeat.change.deletes and news:
         yield "does its own part", repeat
-    # An outsider's record may be rescued, or its delete forgotten, so that nothing is left of the first execution.
-    is_apart = any(write.is_beyond for write in [*earlier, repeat])
     if repeat.creates and (any(old in news for old in last_delete) or repeat.stored or is_apart):
         yield "does its own part", repeat
     if meets_compaction(repeat, first, log):

@@ -71,6 +71,20 @@ def an_owner_writes_whom_only_the_repeat_has_kept(scene: Scene, a: Host, b: Host
     expect(a, author="ben", text="t1")
 
 
+@end
+def an_idle_undo_is_repeated_over_a_later_delete(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    cut(scene.world, c)
+    then = scene.write(c, title="own")
+    scene.take(c, delete)
+    scene.write(a, title="other")
+    scene.take(a, delete)
+    scene.take(a, begin, lambda turn: undo_to(turn, then))
+    scene.repeat(c)
+    expect(c, title="own")
+    rejoin(scene.world, c)
+    c.client().expect(404, f"GET /api/{KEY}")
+
+
 def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -> None:
     """The 22 count on top of the first execution. The delete takes the offsets that tell this."""
     scene.write(a, hits=100)

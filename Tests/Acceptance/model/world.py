@@ -268,7 +268,8 @@ class World:
             news = merged.writes[key] - host.ideal.writes[key] if key in KEYS else frozenset()
             replaced = [
                 repeat.before for repeat, first in firsts.items()
-                if (repeat.is_away and repeat.node in names) or (first in news and not (first.before or first.after))
+                if (repeat.is_away and repeat.node in names and repeat.before)
+                or (first in news and not (first.before or first.after) and (repeat.before or repeat.after))
             ]
             known = host.ideal.requests[key]
             before = host.ideal.record(key) if key in KEYS else host.ideal.observed.get(key)
