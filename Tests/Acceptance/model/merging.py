@@ -141,6 +141,11 @@ def changes_successor(repeat: Write, first: Write, log: list[Write]) -> bool:
     """Whether the record of the first execution has ended, and the repeat changes one that has begun since."""
     if repeat.change.deletes or (repeat.creates and repeat.change.by != "undo"):
         return False
+
+    def is_news(create: Write) -> bool:
+        """Another execution of that request may have changed the old record, and begun none."""
+        return create not in first.seen and not any(one.creates and one.is_twin_of(create) for one in first.seen)
+
     firsts = first_executions(log)
     born = max((firsts.get(old, old).number for old in {first, *first.seen} if begins(old)), default=0)
     ends = [firsts.get(one, one).number for one in log if ends_life(one) and one.number > born]
@@ -149,7 +154,7 @@ def changes_successor(repeat: Write, first: Write, log: list[Write]) -> bool:
     return any(
         any(end <= old.number for end in ends) or old.is_beyond or first.is_beyond
         for old in repeat.seen if begins(old) or may_begin_anew(old)
-        if old.number > first.number or (not first.knows(old) and any(map(first.knows, filter(begins, old.seen))))
+        if old.number > first.number or (is_news(old) and any(map(first.knows, filter(begins, old.seen))))
     )
 
 

@@ -1,6 +1,7 @@
 """Short histories at the edges of the exceptions for a repeat whose record is deleted, compacted or created twice."""
 
 from harness.clients import same
+from harness.nodes import require
 
 from .admin import compact
 from .history import undo_to
@@ -83,6 +84,22 @@ def an_idle_undo_is_repeated_over_a_later_delete(scene: Scene, a: Host, b: Host,
     expect(c, title="own")
     rejoin(scene.world, c)
     c.client().expect(404, f"GET /api/{KEY}")
+
+
+@end
+def an_earlier_request_has_replaced_its_record_on_one_node(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, title="old")
+    cut(scene.world, c)
+    scene.take(c, delete)
+    scene.write_with_key(c)
+    scene.repeat(a)
+    scene.write_with_key(a, text="first")
+    scene.write(c, text="between")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    expect(a, title=None, text="first")
+    listed = [one["lost"] for one in b.client().get("/api/_conflicts").json]
+    require("between" in listed, f"the replaced value is no conflict: {listed}")
 
 
 def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -> None:
