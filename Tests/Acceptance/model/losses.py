@@ -26,7 +26,8 @@ def logs_without_silent_losses(log: list[Write], to: str) -> Iterator[list[Write
 def logs_with_late_repeats(log: list[Write], to: str) -> Iterator[list[Write]]:
     """The writes up to that time, with the values of some repeats at their own time, as their nodes showed them.
 
-    If that time is still to come, the request is missing.
+    If that time is still to come, the request is missing. If an evicted node has taken the first execution, so may be
+    all else that the repeat's node lacked.
     """
     early = [write for write in log if write.at <= to]
     firsts = {one: first for one, first in first_executions(log).items() if first.at <= to}
@@ -36,6 +37,10 @@ def logs_with_late_repeats(log: list[Write], to: str) -> Iterator[list[Write]]:
             late = {write: dataclasses.replace(write.change, receipt=None, add=0) for write in chosen}
             missing = {firsts[write] for write in chosen if write.at > to}
             yield rewritten({write: late.get(write, write.change) for write in early if write not in missing})
+    for repeat in [one for one in repeats if one.at <= to and firsts[one].is_outside]:
+        last = [write for write in early if repeat in {write, *write.seen}][-1]
+        if all(write.is_outside for write in {*early} - {last, *last.seen}):
+            yield [write for write in early if write in {last, *last.seen}]
 
 
 def rewritten(changes: dict[Write, Change]) -> list[Write]:
