@@ -17,7 +17,7 @@ INDEX = '"acs_search:notes:index"'
 
 
 def moved_so_far(node: Node, counter: str, threads: str | None = None) -> int:
-    """The bytes that the node has read (`rchar`) or written (`wchar`), also on sockets. `threads` begins their names."""
+    """The bytes that the node has read (`rchar`) or written (`wchar`), also on sockets. `threads` is a prefix."""
 
     def count(folder: pathlib.Path) -> int:
         return int(dict(line.split(": ") for line in (folder / "io").read_text().splitlines())[counter])
