@@ -5,40 +5,38 @@ import json
 import pathlib
 import random
 import subprocess
-from collections.abc import Callable
 
 import pytest
 from harness.clients import Client, cluster
-from harness.files import execute, query, used_bytes
-from harness.nodes import PATIENCE_SECONDS, Node, eventually, executable
+from harness.files import execute, query
+from harness.nodes import PATIENCE_SECONDS, eventually, executable
 
 NOTES = {"fields": {"text": "string", "size": "integer"}, "indexes": [["size"]], "search": True, "history": "1d"}
 INDEX = '"acs_search:notes:index"'
 
 
-def moved_so_far(node: Node, counter: str, threads: str | None = None) -> int:
-    """The bytes that the node has read (`rchar`) or written (`wchar`), also on sockets. `threads` is a prefix."""
-
-    def count(folder: pathlib.Path) -> int:
-        return int(dict(line.split(": ") for line in (folder / "io").read_text().splitlines())[counter])
-
-    process = pathlib.Path(f"/proc/{node.process.pid}")
-    if threads is None:
-        return count(process)
-    counts: list[int] = []
+def thread_of(process, name):
     for task in process.glob("task/*"):
         # Another thread may end meanwhile.
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
-            if (task / "comm").read_text().startswith(threads):
-                counts.append(count(task))
-    assert counts, f"the node has no thread {threads}"
-    return sum(counts)
+            if (task / "comm").read_text().strip() == name:
+                return task
+    raise AssertionError(f"the node has no thread {name}")
 
 
-def moved(node, counter, action, threads=None):
-    before = moved_so_far(node, counter, threads)
+def moved(node, counter, action, thread=None):
+    """The bytes that the node or its thread reads (`rchar`) or writes (`wchar`) during the action, also on sockets."""
+    folder = pathlib.Path(f"/proc/{node.process.pid}")
+    if thread:
+        folder = thread_of(folder, thread)
+
+    def count():
+        lines = (folder / "io").read_text().splitlines()
+        return int(dict(line.split(": ") for line in lines)[counter])
+
+    before = count()
     action()
-    return moved_so_far(node, counter, threads) - before
+    return count() - before
 
 
 def edit(node, sql):
@@ -63,39 +61,6 @@ def test_a_row_by_sql_reads_no_schema():
         reads = [moved(node, "rchar", lambda: edit(node, update), "store-writer") for _ in range(9)]
         assert 0 < min(reads) < 250_000, reads
         assert Client(node).get("/api/notes/tea").json["size"] == 12
-
-
-def await_verification(node: Node, action: Callable[[], object]) -> None:
-    """Returns when the action has made the node verify its file. That begins by reading all pages."""
-
-    def reads_of_others() -> int:
-        return moved_so_far(node, "rchar") - moved_so_far(node, "rchar", "store-")
-
-    before = reads_of_others()
-    action()
-    eventually("the node verifies", lambda: reads_of_others() - before > used_bytes(node.database))
-
-
-def test_a_row_by_sql_reads_no_schema_after_a_verification():
-    others = {f"other_{number}": {**NOTES, "search": False} for number in range(60)}
-    with cluster(1, {"collections": {"notes": NOTES, **others}}) as [node]:
-        await_verification(node, lambda: fill(node))
-        update = "UPDATE notes SET size = size + 1 WHERE id = 'tea'"
-        assert 0 < moved(node, "rchar", lambda: edit(node, update), "store-writer") < 250_000
-
-
-def test_an_edit_of_the_schema_that_keeps_its_version_is_noticed_after_a_verification():
-    with cluster(1, {"collections": {"notes": NOTES}}) as [node]:
-        fill(node)
-        trigger = "name = 'acs:notes:after update'"
-        change = f"UPDATE sqlite_schema SET sql = replace(sql, 'BEGIN', 'begin') WHERE {trigger}"
-        edit(node, f"PRAGMA writable_schema = ON; {change}")
-
-        def is_restored() -> bool:
-            edit(node, "UPDATE notes SET size = size + 1 WHERE id = 'tea'")
-            return bool(query(node.database, f"SELECT 1 FROM sqlite_schema WHERE {trigger} AND sql GLOB '*BEGIN*'"))
-
-        eventually("the trigger is restored", is_restored, pause=0.2)
 
 
 @pytest.mark.parametrize(

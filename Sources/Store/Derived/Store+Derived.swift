@@ -18,9 +18,8 @@ extension Store {
     @discardableResult
     package func verifyDerivedData() async throws(StoreError) -> Duration {
         hasMetDamage.set(false)
-        try await chore { core in
-            if core.state.setup?.hasSameDefinitions() == false { core.state.setup = nil }
-        }
+        // A program can edit the schema, and leave its version as it is.
+        try await chore { $0.state.setup = nil }
         var work: Duration = .zero
         // The damage of an index may hide that of its table.
         for _ in 0..<3 { guard try await rebuild(counting: &work, foundBy: PageCheck.parts) else { break } }

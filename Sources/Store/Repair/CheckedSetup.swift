@@ -15,8 +15,6 @@ final class CheckedSetup {
     private let schemaVersion: Int64
     private let select: Statement
     private let description: [String]
-    private let selectSums: Statement
-    private let sums: [String]
 
     /// Call this right after the check.
     init(schemaVersion: Int64, _ connection: borrowing Connection) throws(StoreError) {
@@ -27,18 +25,9 @@ final class CheckedSetup {
                 "SELECT json_array(\((["count(*)"] + figures).joined(separator: ", "))) FROM \(table) \(rest)")
         }
         let select: Statement = try Statement(selects.joined(separator: " UNION ALL "), on: connection)
-        var sumSelects: [String] = [
-            "SELECT \(IndexSums.function)(rowid, type, name, tbl_name, rootpage, sql) FROM sqlite_schema"
-        ]
-        if tables.contains("acs_tables") {
-            sumSelects.append("SELECT \(IndexSums.function)(0, name || ' ' || layout) FROM acs_tables")
-        }
-        let selectSums: Statement = try Statement(sumSelects.joined(separator: " UNION ALL "), on: connection)
         description = try Self.texts(of: select)
-        sums = try Self.texts(of: selectSums)
         self.schemaVersion = schemaVersion
         self.select = select
-        self.selectSums = selectSums
     }
 
     /// Whether the file still has this setup.
@@ -46,10 +35,6 @@ final class CheckedSetup {
         guard version == schemaVersion else { return false }
         return try Self.texts(of: select) == description
     }
-
-    /// Whether the schema and the layouts have kept every byte. With `writable_schema`, a program can edit the schema and leave
-    /// its version as it is. This reads all of them, and needs no transaction.
-    func hasSameDefinitions() -> Bool { (try? Self.texts(of: selectSums)) == sums }
 
     private static func texts(of select: borrowing Statement) throws(StoreError) -> [String] {
         defer { select.reset() }
