@@ -6,7 +6,7 @@ from harness.nodes import require
 from .admin import compact
 from .history import undo_to
 from .hosts import Host
-from .pasts import cut, rejoin, stop
+from .pasts import cut, rejoin, start, stop
 from .repeat_scripts import meet
 from .repeats import begin, execution_of
 from .scenes import KEY, Scene, plan_of
@@ -157,3 +157,19 @@ def the_id_of_a_deleted_queue_is_used_while_the_second_node_is_down(scene: Scene
     rejoin(scene.world, a)
     scene.write(c, hits=4_000)
     expect(a, title=None, text="new", hits=4_000)
+
+
+@end
+def its_elements_lose_to_a_restored_set_while_its_node_is_down(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    then = scene.write(a, tags=["a", "b"])
+    scene.take(a, delete)
+    cut(scene.world, c)
+    scene.write_with_key(c, tags=["c", "d"])
+    scene.take(a, undo_to, then)
+    scene.repeat(a)
+    stop(scene.world, b)
+    start(scene.world, b)
+    stop(scene.world, a)
+    stop(scene.world, c, kills=True)
+    rejoin(scene.world, c)
+    meet(scene, a, lost=(["c", "d"],), tags=["a", "b"])
