@@ -162,7 +162,15 @@ package struct Remerge {
             guard let source = betterSource(than: base), let first = source.fields.shown(base.name) else { return [] }
             return source.offsets(of: first)
         }
-        let entries: [Field] = version.entries.filter { $0.entryKind != .offset || !isOutdated($0) } + better
+        // With its original stamp, the element of a repeat would look as if the set under it had seen it.
+        func isUnderSet(_ entry: Field) -> Bool {
+            guard entry.isElement, let base = version.fields.shown(entry.fieldName), base.life == entry.life,
+                base.stamp < entry.stamp || base.stamp.origin.isOfAliases
+            else { return false }
+            return aliases[entry.stamp] < aliases[base.stamp] && aliases[base.stamp] < entry.stamp
+        }
+        let entries: [Field] =
+            version.entries.filter { $0.entryKind == .offset ? !isOutdated($0) : !isUnderSet($0) } + better
         let lives: [Stamp] = version.lives.map(aliases.life).sorted()
         let isWhole: Bool = lives[0] >= since
         let living = UserRecord(
