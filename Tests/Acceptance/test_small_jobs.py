@@ -90,6 +90,20 @@ def test_more_than_rows_is_noticed_at_once_between_writes_of_rows(sql, sign):
         assert Client(node).get("/api/notes/tea").json["size"] == 9
 
 
+def test_an_edit_of_the_schema_that_keeps_its_version_is_noticed_after_a_verification():
+    with cluster(1, {"collections": {"notes": NOTES}}) as [node]:
+        fill(node)
+        trigger = "name = 'acs:notes:after update'"
+        change = f"UPDATE sqlite_schema SET sql = replace(sql, 'BEGIN', 'begin') WHERE {trigger}"
+        edit(node, f"PRAGMA writable_schema = ON; {change}")
+
+        def is_restored() -> bool:
+            edit(node, "UPDATE notes SET size = size + 1 WHERE id = 'tea'")
+            return bool(query(node.database, f"SELECT 1 FROM sqlite_schema WHERE {trigger} AND sql GLOB '*BEGIN*'"))
+
+        eventually("the trigger is restored", is_restored, pause=0.2)
+
+
 def test_todos_by_sql_are_taken_over_between_writes_of_rows():
     with cluster(1, {"collections": {"notes": NOTES}}) as [node]:
         fill(node)

@@ -11,10 +11,12 @@ A till sends each sale with an `Idempotency-Key`, and repeats it on all nodes. S
 After a failure the nodes' logs and databases stay in the directory that the output names.
 """
 import base64, contextlib, json, os, pathlib, shutil, sqlite3, tempfile, time
+from collections.abc import Iterator
 
 import pytest
 from harness import races
 from harness.apart import apart
+from harness.clients import Client
 from harness.writers import Clients
 from harness.record_client import COLLECTIONS
 from harness.returns import BACKFILL_LINE, return_far_behind
@@ -359,17 +361,25 @@ def test_late_edits_of_todos_converge(tmp_path: pathlib.Path, transport: str, ol
         require(upgraded == [("new", False)] * 2, f"the upgraded nodes show {upgraded}")
 
 
-@pytest.mark.parametrize("late", ["old", "new"])
-def test_repeats_and_assignments_converge(tmp_path: pathlib.Path, transport: str, old: str, late: str) -> None:
-    """The new node corrects by ordinary writes, which the old one merges. A PUT of 0.8.0 leaves no trace of its kind."""
-    chosen = {name: race for name, race in races.RACES.items() if name != "a PUT after the repeat"}
-    with Node(tmp_path, "old", transport) as old_node, Node(tmp_path, "new", transport) as new_node:
+@contextlib.contextmanager
+def mixed_pair(directory: pathlib.Path, transport: str, old: str) -> Iterator[list[Node]]:
+    """A node of the old release and a new one, with the collection of the races."""
+    with Node(directory, "old", transport) as old_node, Node(directory, "new", transport) as new_node:
         nodes = [old_node, new_node]
         for node, program in [(old_node, old), (new_node, executable())]:
             node.settings["collections"] = races.ORDERS
             node.settings["cluster"]["seeds"] = [seed.address for seed in nodes]
             node.start(program)
         await_settled(nodes)
+        yield nodes
+
+
+@pytest.mark.parametrize("late", ["old", "new"])
+def test_repeats_and_assignments_converge(tmp_path: pathlib.Path, transport: str, old: str, late: str) -> None:
+    """The new node corrects by ordinary writes, which the old one merges. A PUT of 0.8.0 leaves no trace of its kind."""
+    chosen = {name: race for name, race in races.RACES.items() if name != "a PUT after the repeat"}
+    with mixed_pair(tmp_path, transport, old) as nodes:
+        old_node = nodes[0]
         second, first = nodes if late == "old" else reversed(nodes)
         races.play(chosen, first, second, {old_node: old})
         races.await_records(chosen, nodes)
@@ -377,3 +387,26 @@ def test_repeats_and_assignments_converge(tmp_path: pathlib.Path, transport: str
         old_node.start()
         await_settled(nodes)
         races.await_records(chosen, nodes)
+
+
+@pytest.mark.parametrize("late", ["old", "new"])
+def test_the_repeat_of_an_idle_undo_restores_nothing(
+    tmp_path: pathlib.Path, transport: str, old: str, late: str
+) -> None:
+    """The undo goes to the time of the first delete. The second node has deleted the record only later."""
+    path, times = "/api/orders/tea", []
+
+    def delete_and_undo(node: Node) -> None:
+        client = Client(node)
+        client.expect(204, f"DELETE {path}", None, {"Idempotency-Key": "delete"})
+        times.append(node.ask("GET", f"{path}/history")[0]["at"])
+        answer = client.send(f"POST {path}/undo", {"to": times[0]}, {"Idempotency-Key": "undo"})
+        require(answer.status == 200 and (answer.json is None) == (len(times) == 1), f"the undo got {answer.text}")
+
+    with mixed_pair(tmp_path, transport, old) as nodes:
+        old_node = nodes[0]
+        second, first = nodes if late == "old" else reversed(nodes)
+        first.ask("PUT", path, {"status": "new"})
+        apart((first, delete_and_undo), (second, delete_and_undo), programs={old_node: old})
+        eventually("the record is gone", lambda: all(Client(node).send(f"GET {path}").status == 404 for node in nodes))
+        await_equal(nodes)
