@@ -57,7 +57,7 @@ final class ManagedProperties: Sendable {
         }
         if let end, let cause = setEnd(end, of: &write, over: record, isReadable: isReadable, by: plan) {
             let option: String = plan.call == nil ? "?ttl" : "`expires:`"
-            refuse("expires_at", end, "\(cause); leave it out, and choose the record's life by \(option)")
+            refuse("expires_at", end, "\(cause); leave this field out, and choose the record's life by \(option)")
         }
         guard faults.isEmpty else { throw NodeError(faults: faults) }
     }
