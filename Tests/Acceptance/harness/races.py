@@ -83,6 +83,11 @@ OWN_WRITES = {
     "a removal before the repeat": Race(
         [patch("k", tags={"$add": ["b"]})], [patch(tags={"$remove": ["b"]}), patch("k", tags={"$add": ["b"]})], {},
         [["a", "b"]]),
+    "an element before the repeat of a whole set": Race(
+        [patch("k", tags=["z"])], [patch(tags={"$add": ["other"]}), patch("k", tags=["z"])], {"tags": ["other", "z"]}),
+    "a note before the repeat of a PUT that has left it alone": Race(
+        [put("k", status="paid", note="old")], [patch(note="late"), put("k", status="paid", note="old")],
+        {"status": "paid", "note": "late"}, start={"status": "new", "note": "old"}),
     "a new record before the repeat": Race(
         [delete("d")], [delete(), put(note="again"), delete("d")], EMPTY | {"note": "again"}),
     "new records before and after the repeat": Race(

@@ -81,10 +81,11 @@ package struct Remerge {
         )
         var isContested: Bool = false
         var found: [Conflict] = ours.losses(to: theirs, in: both, isContested: &isContested) { field, stamp in
-            executions.stamps(of: field, stamp).contains { theirs.hasMark(for: $0) && trusts(field, $0) }
+            executions.isOnlyRepeated(field)
+                || executions.stamps(of: field, stamp).contains { theirs.hasMark(for: $0) && trusts(field, $0) }
         }
         found += theirs.losses(to: ours, in: both, isContested: &isContested) { field, stamp in
-            executions.stamps(of: field, stamp).contains(where: ours.hasMark)
+            executions.isOnlyRepeated(field) || executions.stamps(of: field, stamp).contains(where: ours.hasMark)
         }
         // A stamp of the time 0 is that of a request which has written nothing.
         for conflict in found + ours.assignments(meeting: theirs, in: both)
@@ -198,7 +199,7 @@ private struct Executions {
     private let originals: StampAliases
     /// By the original.
     private let aliases: [Stamp: [Stamp]]
-    /// For each execution, all of its request.
+    /// For the date of each execution, all of its request.
     private var executions: [Stamp: [Receipt.Effect]] = [:]
 
     init(_ requests: [[Receipt.Effect]], _ aliases: StampAliases, endedBefore since: Stamp) {
@@ -208,12 +209,18 @@ private struct Executions {
         originals = aliases
         self.aliases = Dictionary(grouping: aliases.stamps) { aliases[$0] }
         for effects in requests {
-            for effect in effects { executions[effect.stamp] = effects }
+            for effect in effects { executions[effect.date] = effects }
         }
     }
 
     func isRepeated(_ stamp: Stamp) -> Bool {
         aliases[stamp] != nil || executions[stamp] != nil || originals[stamp] != stamp
+    }
+
+    /// Whether this register has the stamp of a first execution that has not written it. A `PUT` or a whole set writes only what
+    /// differs from its node's record, so a repeat may write more.
+    func isOnlyRepeated(_ field: UserRecord.Field) -> Bool {
+        executions[field.stamp]?.first.map { $0.date == field.stamp && $0.hasLeftAlone(field) } == true
     }
 
     /// The stamps under which a node may have seen this write.

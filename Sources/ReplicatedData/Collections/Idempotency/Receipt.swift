@@ -23,7 +23,7 @@ package struct Receipt {
         /// The writes to the record, by their places in the request.
         var steps: [(index: Int, status: Replay.Status)] = []
         var increments: [Increment] = []
-        /// For an update, the `nameHash` of its first values and elements.
+        /// For an update, the `nameHash` of its values and elements, up to `maxWrittenCount`.
         var written: [UInt16] = []
         /// A hash of what the counters and sets have shown afterwards; 0 in a record that raises no conflicts.
         var mergedDigest: UInt32 = 0
@@ -89,6 +89,8 @@ package struct Receipt {
 }
 
 extension Receipt.Effect {
+    static let maxWrittenCount: Int = 16
+
     var deletes: Bool { steps.last?.status == .deleted }
 
     /// Whether it has found nothing to change. Its stamp then has the time 0.
@@ -105,6 +107,12 @@ extension Receipt.Effect {
         let next: Stamp = deletes ? first.life : first.stamp
         guard deletes != first.deletes, next.time > .zero else { return first.date }
         return next.predecessor
+    }
+
+    /// Whether it is an update that has surely not written this value or element.
+    func hasLeftAlone(_ field: UserRecord.Field) -> Bool {
+        !isCreate && !deletes && field.entryKind != .share && written.count < Self.maxWrittenCount
+            && !written.contains(field.nameHash)
     }
 
     /// The effect with the shares of its increments in other lives. Those of lives that have ended get other writers.

@@ -230,7 +230,7 @@ extension Receipt.Effect {
             let own: [UserRecord.Field] = [record.fields, record.entries].joined().filter { [stamp] in
                 $0.stamp == stamp && ($0.entryKind == nil || $0.isElement)
             }
-            written = own.prefix(16).map(\.nameHash)
+            written = own.prefix(Self.maxWrittenCount).map(\.nameHash)
         }
         if !record.entries.isEmpty {
             let seed = SipHash(key0: header.fingerprint, key1: 0)
