@@ -303,7 +303,12 @@ class World:
         for key, requests in merged.requests.items():
             self.ledger.judge(key, requests, found.get(key))
         if hosts == self.hosts:
-            self.require_kept_conflicts(lists, merged)
+            try:
+                self.require_kept_conflicts(lists, merged)
+            except Failure:
+                # An old version may arrive after the nodes agree, and raise a conflict between two of these reads.
+                await_settled(hosts)
+                self.require_kept_conflicts([read(host, "/api/_conflicts").json for host in hosts], merged)
 
     def require_kept_conflicts(self, lists: list[list[Record]], merged: Ideal) -> None:
         """Each node lists a conflict until it is dismissed, or its collection is dropped. No run lasts a day.
