@@ -149,8 +149,8 @@ def changes_successor(repeat: Write, first: Write, log: list[Write]) -> bool:
     firsts = first_executions(log)
     born = max((firsts.get(old, old).number for old in {first, *first.seen} if begins(old)), default=0)
     ends = [firsts.get(one, one).number for one in log if ends_life(one) and one.number > born]
-    # A compaction ends its record at the time of that one's create.
-    ends += [born_of(one) for one in log if one.change.by == "compact" and one.number > born]
+    # A write that begins a record anew ends the old one at the time of that one's create.
+    ends += [born_of(one) for one in log if one.number > born and (one.change.by == "compact" or may_begin_anew(one))]
     return any(
         any(end <= old.number for end in ends) or old.is_beyond or first.is_beyond
         for old in repeat.seen if begins(old) or may_begin_anew(old)

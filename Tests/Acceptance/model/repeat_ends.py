@@ -102,6 +102,19 @@ def an_earlier_request_has_replaced_its_record_on_one_node(scene: Scene, a: Host
     require("between" in listed, f"the replaced value is no conflict: {listed}")
 
 
+@end
+def an_undo_begins_its_record_anew_beside_a_second_create(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    then = scene.write(a, title="old")
+    scene.take(a, delete)
+    cut(scene.world, c)
+    scene.write_with_key(a, title="paid")
+    scene.write(c, text="own")
+    scene.take(a, undo_to, then)
+    scene.repeat(c)
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=("old",), title="paid")
+
+
 def delete_beside_repeated_assignment(scene: Scene, a: Host, b: Host, c: Host) -> None:
     """The 22 count on top of the first execution. The delete takes the offsets that tell this."""
     scene.write(a, hits=100)
