@@ -505,6 +505,22 @@ def an_assignment_loses_in_a_record_with_an_earlier_repeat(scene: Scene, a: Host
     meet(scene, c, lost=(4_000,), hits=1_000)
 
 
+@repeated
+def an_assignment_loses_that_has_seen_more_than_its_repeat(scene: Scene, a: Host, b: Host, c: Host) -> None:
+    scene.write(a, add=63)
+    cut(scene.world, c)
+    scene.write_with_key(a, title="t1")
+    scene.repeat(c)
+    rejoin(scene.world, c)
+    cut(scene.world, c)
+    scene.write(a, add=90)
+    scene.write_with_key(a, hits=9_000)
+    scene.write(c, hits=3_000)
+    scene.repeat(c)
+    stop(scene.world, c, kills=True)
+    meet(scene, c, lost=(9_000,), hits=3_000)
+
+
 def write_on_three_sides(scene: Scene, a: Host, b: Host, c: Host, *sides: Callable[[Host], object]) -> None:
     """`a`, `b` and `c` write in turn, each alone. `b` and `c` then meet before they hear of `a`."""
     stop(scene.world, b)

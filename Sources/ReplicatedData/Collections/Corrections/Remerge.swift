@@ -161,7 +161,11 @@ package struct Remerge {
         // Without any offsets, a conflict would list the increments that the assignment has erased.
         let better: [Field] = version.fields.shown.flatMap { (base: Field) -> [Field] in
             guard let source = betterSource(than: base), let first = source.fields.shown(base.name) else { return [] }
-            return source.offsets(of: first)
+            // An older share would count less than such an offset takes off.
+            let shares: [Field] = source.entries.shown(.share, of: base.name).filter {
+                version.shown($0) != nil && source.offset(of: $0, base: first) != nil
+            }
+            return source.offsets(of: first) + shares
         }
         // With its original stamp, the element of a repeat would look as if the set under it had seen it.
         func isUnderSet(_ entry: Field) -> Bool {
