@@ -185,6 +185,6 @@ def test_init_brings_the_folders_of_a_release_up_to_date(desk: Desk) -> None:
 
     # The operator's edits stay, and count.
     desk.type("sed -i '/^Address/a MTU = 1200' edited/a/wg0.conf; sed -i s/8080/8088/ edited/a/config.yaml")
-    desk.type("auto-cluster-sync init edited; sed -i /Ports/d edited/b/wg0.conf; auto-cluster-sync init edited")
-    found = desk.type("grep -h 'MTU\\|Ports' edited/[ab]/wg0.conf").splitlines()
+    desk.type("auto-cluster-sync init edited; sed -i /Ports.=/d edited/b/wg0.conf; auto-cluster-sync init edited")
+    found = desk.type("grep -h 'MTU =\\|Ports =' edited/[ab]/wg0.conf").splitlines()
     assert found == ["MTU = 1200", "# Ports = 7946, 7947, 8088", "MTU = 1280"]
