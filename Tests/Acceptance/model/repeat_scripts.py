@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from harness.clients import same
+from harness.nodes import require
 
 from .admin import backup, compact
 from .history import history, undo_to
@@ -218,7 +219,8 @@ def another_write_loses_beside_the_repeat(scene: Scene, a: Host, b: Host, c: Hos
     scene.take(a, delete)
     rejoin(scene.world, c)
     found = [(one["field"], one["lost"]) for one in b.client().get("/api/_conflicts").json]
-    same(found, [("hits", 9_005)], "the conflicts")
+    # `c` has shown both totals. The order of record and receipt decides which one it lists.
+    require(found in [[("hits", 9_000)], [("hits", 9_005)]], f"the conflicts are {found}")
 
 
 @repeated
