@@ -82,7 +82,7 @@ private struct Corrector: RepeatCorrector {
     }
 
     var nodeID: NodeID { transaction.nodeID }
-    var wallReading: WallReading { transaction.wallReading }
+    var wallReading: WallReading { transaction.context.wallForEdits }
     var contestedMerges: ContestedMerges {
         get { transaction.context.contestedMerges }
         _modify { yield &transaction.context.contestedMerges }

@@ -112,6 +112,9 @@ final class MemoryDatabase: NodeDatabase {
     }
 
     func commitTransaction(at wall: WallReading) -> [DatabaseResult] {
+        replica.oldestArrival = (batch + locals.prefix(1)).compactMap { (work: DatabaseWork) -> Int64? in
+            if case .write(let write) = work { write.arrival } else { nil }
+        }.min()
         let requests: [[DatabaseResult]] = batch.map { work in
             (faults.isFull ? [.failed(.diskFull(path: ""))] : applyAll(work, wall)).map {
                 DatabaseResult(work: work, outcome: $0, isLate: stall.isStalled && Self.isGivenUpWhenBegun(work))

@@ -10,7 +10,7 @@ extension MemoryReplica: RepeatCorrector {
     }
 
     /// See the protocol.
-    package var wallReading: WallReading { correctionTime }
+    package var wallReading: WallReading { correctionTime.forWrite(arrivedAt: oldestArrival) }
 
     /// See the protocol.
     package var timeBeforeCreate: HybridTime { gc.timeBeforeCreate(by: nodeID, at: correctionTime) }

@@ -53,6 +53,8 @@ package struct MemoryReplica: Replica, Sendable {
     var displacedRows: [DisplacedVersion.ID: EncodedRow] = [:]
     /// See `RepeatCorrector`.
     package var contestedMerges = ContestedMerges()
+    /// That of the oldest write in the transaction or behind it.
+    var oldestArrival: Int64?
     /// The wall time of the last write or merge.
     private(set) var correctionTime = WallReading(milliseconds: 0)
     /// Mechanisms that are switched off.

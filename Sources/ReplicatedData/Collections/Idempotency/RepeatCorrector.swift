@@ -10,6 +10,7 @@ package protocol RepeatCorrector {
     associatedtype Failure: Error
 
     var nodeID: NodeID { get }
+    /// As for the oldest write that waits, since its stamp has to follow those of corrections.
     var wallReading: WallReading { get }
     var contestedMerges: ContestedMerges { get set }
     /// See `ReplicaGC.timeBeforeCreate`.
@@ -158,7 +159,7 @@ extension RepeatCorrector {
         // A new life has to reach all replicas long before a watermark covers it.
         let age = Int64(min(compaction.retention / Duration.milliseconds(2), Double(Stamp.maxMilliseconds)))
         let earliest: HybridTime = max(
-            timeBeforeCreate, HybridTime(milliseconds: max(wallReading.milliseconds - age, 0)))
+            timeBeforeCreate, HybridTime(milliseconds: max(wallReading.stampMilliseconds - age, 0)))
         var corrected: UserRecord =
             remerge.changesLife ? remerge.renewed(on: nodeID, after: earliest) : remerge.record(compaction)
         let hasMoved: Bool = corrected != record
