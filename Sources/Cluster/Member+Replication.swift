@@ -18,7 +18,9 @@ extension Member {
         peer.idleHeartbeatInterval = tags.values[MemberTags.Key.idle].flatMap { UInt16($0) }.map { .seconds($0) }
         peer.place = tags.values[MemberTags.Key.hub].map { hub in
             let isAttached: Bool = tags.values[MemberTags.Key.attached] == MemberTags.attachment(true)
-            return StarPlace(of: name, hub: hub, site: tags.values[MemberTags.Key.site], isAttached: isAttached)
+            return StarPlace(
+                of: name, hub: hub, site: tags.values[MemberTags.Key.site], isSeparate: tags.hasSeparateSites,
+                isAttached: isAttached)
         }
         return peer
     }
@@ -30,9 +32,15 @@ extension MemberTags {
         Key.channels: "mr", Key.replication: "\(WireVersion.current)-\(WireVersion.current)",
     ])
 
+    /// The wire versions of a node with separate sites.
+    private static let separateVersions: String = "\(WireVersion.sites)-\(WireVersion.sites)"
+
+    var hasSeparateSites: Bool { values[Key.replication] == Self.separateVersions && values[Key.hub] != nil }
+
     /// By the tag of its wire versions, such as `4-5`, and that of its release. `nil` if the first cannot be read.
     var compatibility: ReplicationPeer.Compatibility? {
         guard let tag = values[Key.replication] else { return .outdated }
+        guard !hasSeparateSites else { return .compatible }
         let ends: [UInt8?] = tag.split(separator: "-", omittingEmptySubsequences: false).map { UInt8($0) }
         guard ends.count == 2, let lowest = ends[0], let highest = ends[1], lowest <= highest else { return nil }
         if lowest > WireVersion.current { return .later }
@@ -49,6 +57,7 @@ extension MemberTags {
     package func announcing(_ configuration: ReplicationConfiguration) -> MemberTags {
         var tags: MemberTags = self
         tags.values[Key.idle] = configuration.idleHeartbeatInterval.map { "\($0.components.seconds)" }
+        if configuration.place?.isSeparate == true { tags.values[Key.replication] = Self.separateVersions }
         tags.values[Key.hub] = configuration.place?.hub
         tags.values[Key.site] = configuration.place?.site
         tags.values[Key.attached] = configuration.place.map { _ in Self.attachment(false) }

@@ -35,10 +35,16 @@ struct MemberFeed: Sendable {
 
     /// Tells replication the members that may hold data.
     func tellMembers(_ membership: MembershipEngine, _ replication: inout ReplicationEngine, at now: EngineInstant) {
-        replication.setMembers(
-            membership.knownMembers.compactMap { member in
-                member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name) }
-            }, local: Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name), at: now)
+        let ownSite: String? = replication.star.own?.separateSite
+        var sites: [String: String] = [:]
+        for member in ownSite == nil ? [] : membership.livingMembers + membership.failedMembers {
+            sites[member.name] = member.replicationPeer?.place?.separateSite
+        }
+        let others: [Roster.Replica] = membership.knownMembers.compactMap { member in
+            member.nodeID.map { Roster.Replica(nodeID: $0, name: member.name, siteName: sites[member.name]) }
+        }
+        let local = Roster.Replica(nodeID: membership.local.nodeID, name: membership.local.name, siteName: ownSite)
+        replication.setMembers(others, local: local, at: now)
     }
 
     /// Tells replication and the transport their peers, and membership whom to watch. Returns the effects of replication.

@@ -9,6 +9,8 @@ package struct Moment: Hashable, Sendable {
     package var clockMilliseconds: Int64
     /// The root and the row count of the store.
     package var summary: TreeSummary
+    /// The same for the rows of each site.
+    package var sites: SiteSummaries
     /// The cluster that the store belongs to.
     package var cluster: ClusterIdentity
     /// The store's roster and floor.
@@ -31,11 +33,12 @@ package struct Moment: Hashable, Sendable {
         time: EngineInstant, clockMilliseconds: Int64, summary: TreeSummary, cluster: ClusterIdentity,
         gc: GCState = GCState(), tombstoneCount: Int = 0, rescuedCount: Int = 0,
         damageCount: Int = 0, nextExpiry: Int64? = nil, lifeExtension: LifeExtension = .ofNoRecords,
-        openCommit: Int? = nil
+        openCommit: Int? = nil, sites: SiteSummaries = SiteSummaries()
     ) {
         self.time = time
         self.clockMilliseconds = clockMilliseconds
         self.summary = summary
+        self.sites = sites
         self.cluster = cluster
         self.gc = gc
         self.tombstoneCount = tombstoneCount

@@ -282,6 +282,7 @@ package struct NodeCore: Sendable {
     /// Tells the engines what has changed in the store since the last input.
     private mutating func noteStore(_ moment: Moment, _ out: inout [Effect]) {
         replication.noteRows(moment.summary, nextExpiry: moment.nextExpiry, lifeExtension: moment.lifeExtension)
+        replication.noteSites(moment.sites)
         replication.noteOpenCommit(moment.openCommit, at: moment.time)
         noteCluster(moment, &out)
         noteGC(moment, &out)

@@ -3,6 +3,8 @@ package import ACSReplication
 
 /// One side of a reconciliation over an exchange: the reconciliation itself, and its number of round trips.
 package struct ReconciliationSide: Sendable {
+    /// See `Star.view`. It holds to the end, even if the peer leaves meanwhile.
+    let view: SiteID?
     private var reconciliation: any Reconciliation
     private var roundTrips = 0
     private var hasSpoken = false
@@ -10,7 +12,10 @@ package struct ReconciliationSide: Sendable {
     private var cluster: ClusterIdentity?
 
     /// Takes a side that has not begun.
-    package init(_ reconciliation: some Reconciliation) { self.reconciliation = reconciliation }
+    package init(_ reconciliation: some Reconciliation, in view: SiteID? = nil) {
+        self.reconciliation = reconciliation
+        self.view = view
+    }
 
     /// The first turn. The responder needs none: it may take the first message at once.
     package mutating func begin() -> ReconciliationTurn { counted(reconciliation.begin()) }

@@ -160,8 +160,10 @@ struct ReplicationExchanges: Sendable {
     ) -> [ReplicationEngine.Effect] {
         switch talks[id] {
         case (_, .dialling(let donor))?:
+            let plan: ReconciliationPlan = engine.plan(with: donor)
             var side = ReconciliationSide(
-                ReconciliationInitiator(node: node, plan: engine.plan(with: donor), limit: readLimit))
+                ReconciliationInitiator(node: node, plan: plan, limit: readLimit),
+                in: engine.star.view(ofReconciliationAt: plan.site))
             let turn = side.begin()
             return follow(turn, id, side, with: donor.nodeID, .leading, &engine, moment, &out)
         case (let peer, .pushing)?: sendNextPush(id, to: peer, at: moment.time, &out)
@@ -221,7 +223,7 @@ struct ReplicationExchanges: Sendable {
             engine.reconciliationProgressed(with: other, at: moment.time)
             if case .collect(let answer) = answer { engine.noteRemoved(answer.removed, after: other, at: moment.time) }
         }
-        let turn = try side.answered(answer, of: moment.cluster)
+        let turn = try side.answered(engine.vet(answer, in: side.view), of: moment.cluster)
         return follow(turn, id, side, with: other, role, &engine, moment, &out)
     }
 
@@ -252,7 +254,7 @@ struct ReplicationExchanges: Sendable {
         switch turn.next {
         case .receive: break
         case .ask(let question):
-            step.next = .ask(engine.vet(question, of: other, at: moment.time))
+            step.next = .ask(engine.vet(question, of: other, in: side.view, at: moment.time))
         case .finished(let outcome):
             servedReconciliations.remove(id)
             step.next = .close
@@ -304,7 +306,8 @@ struct ReplicationExchanges: Sendable {
             close(id, sending: [ReconciliationMessage.refusal(.busy).encoded()], at: moment.time, &out)
             return []
         }
-        var side = ReconciliationSide(donor)
+        let site: SiteID? = if case .open(let open) = open { open.site } else { nil }
+        var side = ReconciliationSide(donor, in: engine.star.view(ofReconciliationAt: site))
         let turn = try side.received(open)
         servedReconciliations.insert(id)
         // Within one machine, bytes travel faster than zlib compresses them.

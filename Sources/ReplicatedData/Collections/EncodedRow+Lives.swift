@@ -5,6 +5,7 @@ extension EncodedRow {
     func addsLife(under watermark: Watermark, to other: EncodedRow?, in merged: EncodedRow) -> Bool {
         guard !watermark.isEmpty else { return false }
         if let record {
+            let watermark: Watermark = watermark[record.key.site]
             return record.addsLife(to: other?.record, in: merged.record ?? record) { watermark.covers($0) }
         }
         guard let other = other?.row, case let life = row.presence.stamp, life != other.presence.stamp,

@@ -17,6 +17,8 @@ extension UserRecord {
     package func contest(with other: UserRecord, in merged: UserRecord, _ watermark: Watermark, missed: Watermark)
         -> [Conflict]?
     {
+        let site: SiteID? = watermark.isEmpty && missed.isEmpty ? nil : key.site
+        let (watermark, missed): (Watermark, Watermark) = (watermark[site], missed[site])
         var isContested: Bool = false
         var found: [Conflict] = losses(to: other, in: merged, isContested: &isContested) { field, stamp in
             other.hasMark(for: stamp) || missed.covers(field) && isCollected(field, by: other)

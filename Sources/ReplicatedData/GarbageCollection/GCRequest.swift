@@ -9,6 +9,8 @@ package enum GCRequest: Hashable, Sendable {
     case keep(SavedTime)
     /// The same for `GCState.meeting`.
     case noteMeeting(GCState.Meeting)
+    /// Add these to `GCState.fetchedSites`.
+    case noteFetched(FetchedSites)
     /// A reconciliation has brought the state of a peer. Collect, if its watermark is the prepared one.
     case meet(GCState)
     /// A whole reconciliation has brought all rows of a peer. Join its superseded creates with the stored ones.
@@ -71,5 +73,10 @@ package struct Proposal: Hashable, Sendable {
     package init(watermark: Watermark, tombstones: [EncodedRow]) {
         self.watermark = watermark
         self.tombstones = tombstones
+    }
+
+    /// What the replicas of one site get.
+    package func restricted(to site: SiteID) -> Self {
+        Self(watermark: watermark.restricted(to: site), tombstones: tombstones.filter { $0.key.isVisible(at: site) })
     }
 }

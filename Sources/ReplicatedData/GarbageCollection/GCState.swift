@@ -42,6 +42,8 @@ package struct GCState: Hashable, Sendable {
     package var time = SavedTime()
     /// Reconciliations do not carry it.
     package var meeting: Meeting = .unknown
+    /// Only the hub of separate sites has any. Reconciliations do not carry them.
+    package internal(set) var fetchedSites = FetchedSites()
     /// The watermark of the last proposal, for as long as this replica has all of that round's tombstones.
     var prepared: Watermark?
     /// The last round that this node has led.
@@ -62,6 +64,8 @@ package struct GCState: Hashable, Sendable {
     private var listedDigest: UInt64 = 0
     /// A hash of the watermark and the roster's amendments, for heartbeats; 0: there are none.
     package private(set) var shortDigest: UInt32 = 0
+    /// The same without the watermarks of sites.
+    private var sharedDigest: UInt32 = 0
 
     /// The state of a new database.
     package init() {}
@@ -84,7 +88,21 @@ package struct GCState: Hashable, Sendable {
     package func withholds(_ row: EncodedRow) -> Bool { offlineWrites.contains(row) }
 
     /// The file may have lost rows that comparisons and rounds have brought.
-    package mutating func forgetProofs() { (comparisons, prepared, round) = (SavedComparisons(), nil, nil) }
+    package mutating func forgetProofs() {
+        (comparisons, prepared, round, fetchedSites) = (SavedComparisons(), nil, nil, FetchedSites())
+    }
+
+    /// The state that the replicas of one site are shown.
+    package func restricted(to site: SiteID) -> Self {
+        var state: Self = self
+        state.watermark = watermark.restricted(to: site)
+        return state
+    }
+
+    /// The `shortDigest` of that state; `nil` stands for all sites.
+    package func shortDigest(for view: SiteID?) -> UInt32 {
+        view.map { sharedDigest ^ watermark.restricted(to: $0).siteDigest } ?? shortDigest
+    }
 
     /// For a file whose stamps were all moved in the same way.
     package mutating func moveTimes(_ move: (HybridTime) -> HybridTime) {
@@ -106,6 +124,7 @@ package struct GCState: Hashable, Sendable {
             proposed != other.proposed || delays != other.delays || time != other.time || prepared != other.prepared
                 || round != other.round || offlineStarts != other.offlineStarts
                 || offlineWrites != other.offlineWrites || meeting != other.meeting
+                || fetchedSites != other.fetchedSites
         }
     }
 
@@ -142,7 +161,7 @@ package struct GCState: Hashable, Sendable {
         if !reader.isAtEnd { _ = try reader.slice(9 * Int(try reader.integer(UInt16.self))) }
     }
 
-    /// Flags u8 for the three optional values and for `meeting`, these values, and the offline writes.
+    /// Flags u8 for the three optional values and for `meeting`, these values, the offline writes, and any fetched sites.
     private var encodedProgress: [UInt8] {
         var bytes: [UInt8] = [
             UInt8(bits: prepared != nil, round != nil, offlineStarts != nil, meeting == .pending, meeting == .done)
@@ -151,6 +170,7 @@ package struct GCState: Hashable, Sendable {
         round?.append(to: &bytes)
         offlineStarts?.append(to: &bytes)
         offlineWrites.append(to: &bytes)
+        if fetchedSites != FetchedSites() { fetchedSites.append(to: &bytes) }
         return bytes
     }
 
@@ -160,6 +180,7 @@ package struct GCState: Hashable, Sendable {
         round = flags & 2 == 0 ? nil : try Round(from: &reader)
         offlineStarts = flags & 4 == 0 ? nil : try OfflineStarts(from: &reader)
         offlineWrites = try OfflineWrites(from: &reader)
+        fetchedSites = reader.isAtEnd ? FetchedSites() : try FetchedSites(from: &reader)
         meeting = flags & 8 != 0 ? .pending : flags & 16 != 0 ? .done : .unknown
     }
 
@@ -189,13 +210,16 @@ package struct GCState: Hashable, Sendable {
     }
 
     private mutating func rehash() {
-        func hash(_ roster: Roster) -> UInt64 {
+        func hash(_ roster: Roster, _ watermark: Watermark) -> UInt64 {
             guard roster != Roster() || watermark != Watermark() else { return 0 }
-            var bytes = encoded(.watermark)
+            var bytes: [UInt8] = []
+            watermark.append(to: &bytes)
             roster.append(to: &bytes)
             return UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(bytes)) | 1
         }
-        (base, shortDigest) = (hash(roster), UInt32(truncatingIfNeeded: hash(roster.amendments)))
+        base = hash(roster, watermark)
+        sharedDigest = UInt32(truncatingIfNeeded: hash(roster.amendments, watermark.shared))
+        shortDigest = sharedDigest ^ watermark.siteDigest
         listedDigest = base
         guard let offlineStarts, !offlineStarts.isEmpty else { return }
         var bytes: [UInt8] = []

@@ -45,6 +45,7 @@ struct OwnWrites: Sendable {
     func isSafe(_ row: EncodedRow, under awaited: Watermark, _ state: GCState) -> Bool {
         guard state.offlineWrites.contains(row) || shared.contains(row) else { return false }
         let lives: Set<Stamp> = (row.record?.earlierLives ?? []).union([row.header.presenceStamp])
+        let awaited: Watermark = awaited[row.key.site]
         return vouched.contains(row.key) || lives.allSatisfy { !awaited.covers($0) || contains($0, state) }
     }
 

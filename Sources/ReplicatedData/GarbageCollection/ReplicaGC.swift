@@ -34,7 +34,7 @@ package struct ReplicaGC: Sendable {
     }
 
     /// No collected tombstone of this record is later. A create ends the lives up to then, since old copies may still come.
-    package func collectedUpTo(_ key: RowKey) -> HybridTime { filter.collectedUpTo(key) }
+    package func collectedUpTo(_ key: RowKey) -> HybridTime { filter.collectedUpTo(key, state) }
 
     /// The tag for the stamp of a client's write; `nil`: it needs none. `writer`: see `WriteTerms`.
     package func tag(of writer: UInt64, on node: NodeID, at wall: WallReading) -> StartTag? {
@@ -83,7 +83,7 @@ package struct ReplicaGC: Sendable {
 
     /// See `ResurrectionFilter.refuses`. Ask this before `judge`.
     package func refuses(_ row: RowHeader, over stored: RowHeader?, _ trust: ResurrectionFilter.Trust) -> Bool {
-        filter.refuses(row, over: stored, trust, state)
+        filter.refuses(row, over: stored, trust[row.key], state)
     }
 
     /// See `ResurrectionFilter.judge`.
@@ -91,12 +91,12 @@ package struct ReplicaGC: Sendable {
         _ row: EncodedRow, over stored: EncodedRow?, in merged: EncodedRow, _ trust: ResurrectionFilter.Trust,
         at wall: WallReading
     ) -> ResurrectionFilter.Verdict {
-        filter.judge(row, over: stored, in: merged, trust, state, at: wall, isOfflineCreate: isOfflineCreate)
+        filter.judge(row, over: stored, in: merged, trust[row.key], state, at: wall, isOfflineCreate: isOfflineCreate)
     }
 
     /// See `ResurrectionFilter.isOutlived`.
     package func isOutlived(_ row: EncodedRow, by stored: EncodedRow?, _ trust: ResurrectionFilter.Trust) -> Bool {
-        filter.isOutlived(row, by: stored, trust, state)
+        filter.isOutlived(row, by: stored, trust[row.key], state)
     }
 
     /// See `ResurrectionFilter.rescues`.
@@ -125,6 +125,7 @@ package struct ReplicaGC: Sendable {
     package mutating func noteMerge(
         of row: EncodedRow, over stored: EncodedRow?, _ trust: ResurrectionFilter.Trust, at wall: WallReading
     ) {
+        let trust: ResurrectionFilter.Trust = trust[row.key]
         ownWrites.noteMerge(of: row, over: stored, isTrusted: trust.hasAwaited, under: filter.awaited, state)
         filter.noteMerge(of: row, over: stored, trust)
         rounds.noteMerge(of: row.header, over: stored, &state, at: wall)
@@ -183,6 +184,7 @@ package struct ReplicaGC: Sendable {
         case .confirmWatermark: state.knowsWatermark = true
         case .keep(let time): state.time = time
         case .noteMeeting(let meeting): state.meeting = meeting
+        case .noteFetched(let sites): state.fetchedSites.add(sites)
         case .noteSuperseded(let creates): state.superseded.join(creates)
         case .open(let plan):
             if let answer = try rounds.open(plan, rows, &state, at: wall) { return answer }
@@ -207,6 +209,8 @@ package struct ReplicaGC: Sendable {
         join(peer.roster)
         ownWrites.meet(peer, hasNewRounds: !filter.awaited.includes(peer.watermark), &state)
         filter.expect(peer.watermark)
+        // Only the hub leads rounds among separate sites. So a round that it lacks shows that its file has gone back.
+        if !state.watermark.includesRounds(of: peer.watermark) { state.fetchedSites = FetchedSites() }
         state.knowsWatermark = true
     }
 

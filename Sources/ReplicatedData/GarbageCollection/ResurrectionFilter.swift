@@ -26,6 +26,13 @@ package struct ResurrectionFilter: Sendable {
         let hasAwaited: Bool
         /// The sender's watermark, unless this replica is known to have it.
         fileprivate let lacked: Watermark?
+        /// The same for the rows of each site that one of the watermarks covers.
+        fileprivate var sites: [SiteID: Trust] = [:]
+
+        /// What holds for this row.
+        subscript(key: @autoclosure () -> RowKey) -> Trust {
+            sites.isEmpty ? self : key().site.flatMap { sites[$0] } ?? self
+        }
 
         /// Whether the rows have come without their sender's state of garbage collection.
         package var isBroadcast: Bool { lacked?.isUnknown == true }
@@ -69,17 +76,32 @@ package struct ResurrectionFilter: Sendable {
         return isWrong(state.proposed) ? time : max(time, state.proposed)
     }
 
-    func collectedUpTo(_ key: RowKey) -> HybridTime { collected[key] }
+    func collectedUpTo(_ key: RowKey, _ state: GCState) -> HybridTime {
+        guard !state.watermark.isEmpty, let site = key.site else { return collected[key] }
+        return min(collected[key], state.watermark[site].time)
+    }
 
     // MARK: Merges
 
     /// `watermark`: the sender's watermark before it read the rows. A broadcast may be of any age, and counts as without one.
     func trust(in watermark: Watermark, _ state: GCState) -> Trust {
         precondition(awaited.time >= state.watermark.time, "\(awaited.time) is awaited under \(state.watermark.time)")
-        let applied: Watermark = watermark.isDoubted ? Watermark() : watermark
-        let hasDeletes: Bool = state.watermark.includes(watermark) || isPrepared(state) && awaited.includes(watermark)
+        var trust: Trust = trust(in: watermark, for: nil, state)
+        guard !watermark.isUnknown else { return trust }
+        for site in awaited.knownSites.union(watermark.knownSites) {
+            trust.sites[site] = self.trust(in: watermark, for: site, state)
+        }
+        return trust
+    }
+
+    private func trust(in watermark: Watermark, for site: SiteID?, _ state: GCState) -> Trust {
+        let (theirs, own, awaited): (Watermark, Watermark, Watermark) = (
+            watermark[site], state.watermark[site], awaited[site]
+        )
+        let applied: Watermark = watermark.isDoubted ? Watermark() : theirs
+        let hasDeletes: Bool = own.includesRounds(of: theirs) || isPrepared(state) && awaited.includesRounds(of: theirs)
         return Trust(
-            hasWatermark: applied.includes(state.watermark), hasAwaited: applied.includes(awaited),
+            hasWatermark: applied.includesRounds(of: own), hasAwaited: applied.includesRounds(of: awaited),
             lacked: watermark.isUnknown || !hasDeletes ? watermark : nil)
     }
 
@@ -147,7 +169,7 @@ package struct ResurrectionFilter: Sendable {
         if stored.mayLoseElement(in: merged, on: node) { return true }
         if stored.losesWrite(toCommandIn: row, on: node), stored.mayBeAlive(at: wall) { return true }
         if !pendingWatermark(state).isEmpty, stored.mayBeAlive(at: wall),
-            stored.losesOldValues(to: row, in: merged, isOld: { awaited.covers($0) })
+            stored.losesOldValues(to: row, in: merged, isOld: { awaited[stored.key.site].covers($0) })
         {
             return true
         }
@@ -262,7 +284,7 @@ package struct ResurrectionFilter: Sendable {
             if !header.isDeleted, header.presenceStamp != named.header.presenceStamp { needsAnotherPass = true }
             let lives: Set<Stamp> = stored.record?.earlierLives ?? []
             guard header.presenceStamp == named.header.presenceStamp,
-                awaited.covers(header) || lives.contains(where: { awaited.covers($0) })
+                awaited.covers(header) || lives.contains(where: { awaited[header.key.site].covers($0) })
             else { return false }
             if !lives.isEmpty { needsAnotherPass = true }
             if !header.isDeleted, !stored.mayBeAlive(at: wall) { expired.insert(header.key) }

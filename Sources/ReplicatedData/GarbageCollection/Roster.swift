@@ -5,6 +5,8 @@ package import Transport
 /// A causal-length set (Yu and Rostad 2020): a node is in while its version is even, and the greater version wins.
 ///
 ///     count u16, then count x (node u64, version u32, length u8, name), ascending by node
+///
+/// The name of a site may precede the length: 0xFF, length u8, name.
 package struct Roster: Hashable, Sendable {
     /// A node that is in the roster.
     package struct Replica: Hashable, Sendable {
@@ -13,10 +15,17 @@ package struct Roster: Hashable, Sendable {
         /// Printable ASCII.
         package let name: String
 
-        package init(nodeID: NodeID, name: String) {
+        /// Only among separate sites, and only if the site is not named after the node.
+        package let siteName: String?
+
+        package init(nodeID: NodeID, name: String, siteName: String? = nil) {
             self.nodeID = nodeID
             self.name = name
+            self.siteName = siteName == name ? nil : siteName
         }
+
+        /// Its site, if the cluster has separate ones.
+        package var site: SiteID { SiteID(siteName ?? name) }
 
         /// Whether the node is known only from stamps in a file of release 0.1.0.
         package var isNameless: Bool { name.utf8.first == UInt8(ascii: "+") && name == "+\(nodeID)" }
@@ -27,6 +36,11 @@ package struct Roster: Hashable, Sendable {
         /// For a node that is out: `unprovenMark`, or else `evictedMark` or `retiredMark` and its last name. An evicted node
         /// without a name has no mark either. Of two entries with one version, the greater text wins.
         var name: String
+        /// See `Replica.siteName`. A node that is out has none.
+        var siteName: String?
+
+        var nameBytes: Int { name.utf8.count + (siteName?.utf8.count ?? 0) }
+        var rank: (UInt32, String, String) { (version, name, siteName ?? "") }
         var isOut: Bool { version % 2 == 1 }
         var isEvicted: Bool { isOut && !name.utf8.starts(with: Roster.retiredMark.utf8) }
     }
@@ -34,6 +48,7 @@ package struct Roster: Hashable, Sendable {
     private static let unprovenMark = "?"
     private static let retiredMark: String = "."
     private static let evictedMark: String = "!"
+    private static let siteMark: UInt8 = 0xff
     private static let maxNameBytes = 128
     /// With this many bytes of names, a whole `GCState` still fits into one message of an exchange.
     private static let maxAllNameBytes = 256 << 10
@@ -45,7 +60,8 @@ package struct Roster: Hashable, Sendable {
 
     /// Sorted by id.
     package var replicas: [Replica] {
-        entries.compactMap { $1.isOut ? nil : Replica(nodeID: $0, name: $1.name) }.sorted { $0.nodeID < $1.nodeID }
+        entries.compactMap { $1.isOut ? nil : Replica(nodeID: $0, name: $1.name, siteName: $1.siteName) }
+            .sorted { $0.nodeID < $1.nodeID }
     }
 
     /// Whether another node is in, or may come back.
@@ -90,12 +106,21 @@ package struct Roster: Hashable, Sendable {
         return name.isEmpty || Replica(nodeID: node, name: name).isNameless ? nil : name
     }
 
-    /// Adds a node, takes it in again, or gives it a new name.
+    /// Adds a node, takes it in again, or gives it a new name or site.
     package mutating func admit(_ replica: Replica) {
         let old = entries[replica.nodeID]
-        guard old?.isOut != false || old?.name != replica.name else { return }
+        guard old?.isOut != false || old?.name != replica.name || old?.siteName != replica.siteName else { return }
         let version = old.map { ($0.version | 1) &+ 1 } ?? 0
-        raise(replica.nodeID, to: Entry(version: version, name: String(replica.name.prefix(Self.maxNameBytes))))
+        let name = String(replica.name.prefix(Self.maxNameBytes))
+        raise(replica.nodeID, to: Entry(version: version, name: name, siteName: replica.siteName))
+    }
+
+    /// Adds the site to an entry from before the cluster had separate sites.
+    package mutating func noteSite(of replica: Replica) {
+        guard replica.siteName != nil, var entry = entries[replica.nodeID], !entry.isOut, entry.siteName == nil
+        else { return }
+        entry.siteName = replica.siteName
+        raise(replica.nodeID, to: entry)
     }
 
     /// Takes a node out. `isUnproven`: see `isOutUnproven`. A later eviction without it replaces such a one.
@@ -129,10 +154,8 @@ package struct Roster: Hashable, Sendable {
 
     private mutating func raise(_ node: NodeID, to entry: Entry) {
         let old = entries[node]
-        let bytes = nameBytes + entry.name.utf8.count - (old?.name.utf8.count ?? 0)
-        guard
-            old.map({ ($0.version, $0.name) < (entry.version, entry.name) })
-                ?? (entries.count < VersionVector.maxCount),
+        let bytes = nameBytes + entry.nameBytes - (old?.nameBytes ?? 0)
+        guard old.map({ $0.rank < entry.rank }) ?? (entries.count < VersionVector.maxCount),
             bytes <= Self.maxAllNameBytes
         else { return }
         (entries[node], nameBytes) = (entry, bytes)
@@ -143,9 +166,8 @@ package struct Roster: Hashable, Sendable {
         for (node, entry) in sorted {
             bytes.append(bigEndian: node.rawValue)
             bytes.append(bigEndian: entry.version)
-            // A name from a damaged table of members must not make the roster unreadable.
-            let name = entry.name.utf8.filter(Self.isPrintable)
-            bytes += [UInt8(name.count)] + name
+            if let siteName = entry.siteName { bytes += [Self.siteMark] + Self.encoded(siteName) }
+            bytes += Self.encoded(entry.name)
         }
     }
 
@@ -153,13 +175,27 @@ package struct Roster: Hashable, Sendable {
         var last: NodeID?
         for _ in 0..<(try reader.integer(UInt16.self)) {
             let (node, version) = (NodeID(try reader.integer()), try reader.integer(UInt32.self))
-            let name = try reader.slice(Int(try reader.integer(UInt8.self)))
-            guard last.map({ $0 < node }) ?? true, version < .max, name.count <= Self.maxNameBytes,
-                name.allSatisfy(Self.isPrintable)
-            else { throw RowCodec.Failure.invalid }
-            raise(node, to: Entry(version: version, name: String(decoding: name, as: UTF8.self)))
+            guard last.map({ $0 < node }) ?? true, version < .max else { throw RowCodec.Failure.invalid }
+            var siteName: String?
+            if reader.rest.first == Self.siteMark {
+                _ = try reader.slice(1)
+                siteName = try Self.name(from: &reader)
+            }
+            raise(node, to: Entry(version: version, name: try Self.name(from: &reader), siteName: siteName))
             last = node
         }
+    }
+
+    /// A name from a damaged table of members must not make the roster unreadable.
+    private static func encoded(_ name: String) -> [UInt8] {
+        let bytes: ArraySlice<UInt8> = name.utf8.filter(isPrintable).prefix(maxNameBytes)
+        return [UInt8(bytes.count)] + bytes
+    }
+
+    private static func name(from reader: inout ByteReader) throws -> String {
+        let bytes: ArraySlice<UInt8> = try reader.slice(Int(try reader.integer(UInt8.self)))
+        guard bytes.count <= maxNameBytes, bytes.allSatisfy(isPrintable) else { throw RowCodec.Failure.invalid }
+        return String(decoding: bytes, as: UTF8.self)
     }
 
     private static func isPrintable(_ byte: UInt8) -> Bool { (0x20...0x7e).contains(byte) }

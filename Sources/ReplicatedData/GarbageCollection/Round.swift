@@ -22,6 +22,8 @@ package struct Round: Hashable, Sendable {
         package let pageSize: Int
         /// Whether the round takes only one page of tombstones, since the next round can follow at once.
         package let isBounded: Bool
+        /// Whether rows may stay at their sites, so that the round has to name the sites for which it holds.
+        package var hasSeparateSites: Bool = false
 
         package init(leader: NodeID, age: Duration, pageSize: Int = Round.usualPageSize, isBounded: Bool = true) {
             (self.leader, self.age, self.pageSize, self.isBounded) = (leader, age, pageSize, isBounded)

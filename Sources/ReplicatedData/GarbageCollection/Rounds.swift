@@ -64,10 +64,10 @@ struct Rounds: Sendable {
 
     // MARK: Leading
 
-    func survey<Rows: CollectableRows>(age: Duration, _ rows: Rows, _ state: inout GCState, at wall: WallReading)
-        throws(Rows.Failure)
-    {
-        let first: TombstoneSearch = search(age: age, size: 1, state, at: wall)
+    func survey<Rows: CollectableRows>(
+        age: Duration, of sites: Set<SiteID>? = nil, _ rows: Rows, _ state: inout GCState, at wall: WallReading
+    ) throws(Rows.Failure) {
+        let first: TombstoneSearch = search(age: age, of: sites, size: 1, state, at: wall)
         state.hasOverdueTombstones = try first.page(after: Arrivals(), upTo: .end, in: rows).isFull
     }
 
@@ -79,8 +79,9 @@ struct Rounds: Sendable {
         if let stored = state.round, stored.leader == plan.leader { round = stored }
         precondition(round.base == state.base, "a round goes on under another roster or watermark")
         guard round.stage != .collecting else { return nil }
+        let sites: Set<SiteID>? = plan.hasSeparateSites ? Self.sites(ofRoundBy: plan.leader, state) : nil
         if round.stage == .over {
-            try survey(age: plan.age, rows, &state, at: wall)
+            try survey(age: plan.age, of: sites, rows, &state, at: wall)
             guard state.hasOverdueTombstones else { return .done(removed: []) }
             round.begin()
         }
@@ -93,9 +94,10 @@ struct Rounds: Sendable {
             }
             superseded.join(timelySuperseded)
             let now = HybridTime(milliseconds: min(wall.milliseconds, Stamp.maxMilliseconds))
-            let due: TombstoneSearch = search(age: plan.age, size: plan.pageSize, state, at: wall)
+            let due: TombstoneSearch = search(age: plan.age, of: sites, size: plan.pageSize, state, at: wall)
             hasBacklog = try round.choose(due, isBounded: plan.isBounded, in: rows) { [state] earlier, tombstones in
-                (earlier ?? state.watermark).collecting(tombstones, superseded: superseded, by: plan.leader, at: now)
+                (earlier ?? state.watermark)
+                    .collecting(tombstones, superseded: superseded, by: plan.leader, for: sites ?? [], at: now)
             }
         }
         precondition([.choosing, .visiting].contains(round.stage), "a round that is \(round.stage) has been opened")
@@ -121,8 +123,22 @@ struct Rounds: Sendable {
         state.round?.base = state.base
     }
 
-    private func search(age: Duration, size: Int, _ state: GCState, at wall: WallReading) -> TombstoneSearch {
-        TombstoneSearch(age: state.isDiskNearlyFull ? min(age, Self.shortRetention) : age, at: wall, limit(size))
+    /// The sites whose tombstones a round collects. It visits the replicas of most, and so gets their rows.
+    ///
+    /// A site without a replica may return with rows that only it has. The leader may refuse those only if its database has
+    /// followed that site: it has led rounds before, and the last one has held for the site.
+    private static func sites(ofRoundBy leader: NodeID, _ state: GCState) -> Set<SiteID> {
+        let followed: Set<SiteID> = state.watermark.hasLeader(leader) ? state.watermark.sites : []
+        return followed.union(state.roster.replicas.map(\.site))
+    }
+
+    private func search(age: Duration, of sites: Set<SiteID>?, size: Int, _ state: GCState, at wall: WallReading)
+        -> TombstoneSearch
+    {
+        let age: Duration = state.isDiskNearlyFull ? min(age, Self.shortRetention) : age
+        var search = TombstoneSearch(age: age, at: wall, limit(size))
+        search.sites = sites
+        return search
     }
 
     private func limit(_ size: Int) -> TombstoneSearch.Limit {

@@ -51,6 +51,8 @@ struct TombstoneSearch {
     private let limit: Limit
     private let maxMissCount: Int
     private let takes: (RowHeader) -> Bool
+    /// The search passes over the tombstones of other sites than these; `nil`: of none.
+    var sites: Set<SiteID>?
 
     /// For the tombstones of at least this age.
     init(age: Duration, at wall: WallReading, _ limit: Limit) {
@@ -73,6 +75,7 @@ struct TombstoneSearch {
         for kind in [RowKey.Kind.todo, .record] where !page.isFull && start[kind] < end[kind] {
             var missCount: Int = 0
             try rows.tombstones(of: kind, upTo: time, arrivals: start[kind] + 1...end[kind]) { tombstone, arrival in
+                if let sites, let site = tombstone.key.site, !sites.contains(site) { return true }
                 guard takes(tombstone.header) else {
                     missCount += 1
                     return missCount < maxMissCount

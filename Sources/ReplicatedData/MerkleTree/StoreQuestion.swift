@@ -27,6 +27,8 @@ package enum StoreQuestion: Hashable, Sendable {
     case rest([RowPlace], ReadLimit)
     /// Rows of one moment in key order, tombstones among them: at least one row, and no more than `maxBytes` otherwise.
     case page(after: RowKey?, maxBytes: Int)
+    /// One of the questions from `topSums` on, answered as if the store had only the shared rows and those of this site.
+    indirect case inView(SiteID, StoreQuestion)
 }
 
 /// The answer to the question of the same name.

@@ -7,7 +7,7 @@ package struct TopSums: Hashable, Sendable {
     /// The cluster whose key the sums were made with.
     package let cluster: ClusterIdentity
     /// Roster and watermark.
-    package let gc: GCState
+    package var gc: GCState
     /// See `ReplicaGC.generation`.
     package let generation: ResurrectionFilter.Generation
     /// The last key of the bulk load that is under way; `nil`: none is.

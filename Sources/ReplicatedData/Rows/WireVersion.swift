@@ -8,4 +8,6 @@ package enum WireVersion {
     package static let lives: UInt8 = 4
     /// The first version in which a change travels as a delta, and whose records may have compacted sets.
     package static let deltas: UInt8 = 5
+    /// A node with separate sites announces this version alone, so that no other node replicates with it.
+    package static let sites: UInt8 = 6
 }

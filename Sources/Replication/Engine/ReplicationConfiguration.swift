@@ -121,6 +121,7 @@ package struct ReplicationConfiguration: Hashable, Sendable {
         case tokenWait, tokenWalks, catchUp, confirmations, sweep, sweepProof, clockHold, comparedUntil
         case knownCluster, wholeLoad, firstMeeting, earlierStarts, fragments, confirmingWalks
         case hubForwarding, hubDoubts, hubFallback, hubBypass, batchCommits, repeatedHeads, overdueBatches
+        case siteFilter, siteHeads, siteRefusals, hubLeads, wholeHeir, fetchedSites
     }
 
     /// See `Round.Plan.pageSize`.

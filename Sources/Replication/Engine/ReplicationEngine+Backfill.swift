@@ -9,9 +9,11 @@ extension ReplicationEngine {
     /// it may be unable to dial.
     mutating func prefersBackfill(to open: ReconciliationMessage.Open, at now: EngineInstant) -> Bool {
         let backfill: Backfill = reconciliations.backfill
-        guard backfill.isAhead(open.summary.count, of: store.summary.count) else { return false }
+        let view: SiteID? = table.star.view(ofReconciliationAt: open.site)
+        guard backfill.isAhead(open.summary.count, of: store.summary(in: view).count) else { return false }
         if let donor = backfill.donor { return table.has(donor) }
-        guard !backfill.hasBegun, backfill.isDue(with: table[report: open.node], ledger[open.node], store, lifecycle)
+        guard !backfill.hasBegun,
+            backfill.isDue(with: table[report: open.node], in: view, ledger[open.node], store, lifecycle)
         else { return false }
         enqueue(.comparison, with: open.node, at: now)
         return true
@@ -30,7 +32,7 @@ extension ReplicationEngine {
         guard end.error != .fruitless else { return true }
         let report: PeerReport = table[report: end.peer]
         guard end.error == .refused(.busy), report.isHeard else { return false }
-        return reconciliations.backfill.isAhead(store.summary.count, of: report.rowCount)
+        return reconciliations.backfill.isAhead(store.summary(in: table.view(of: end.peer)).count, of: report.rowCount)
     }
 }
 
@@ -38,6 +40,7 @@ extension Backfill {
     /// Whether a reconciliation that this node wants to lead has to wait. A peer without a heartbeat may be ahead too.
     func holdsBack(_ reason: ReconciliationReason, with node: NodeID, _ store: StoreState, _ table: PeerTable) -> Bool {
         guard let donor, table.has(donor), reason != .handOver, reason != .copy else { return false }
-        return table[report: node].summary.map { isAhead($0.count, of: store.summary.count) } ?? true
+        let ownCount: UInt64 = store.summary(in: table.view(of: node)).count
+        return table[report: node].summary.map { isAhead($0.count, of: ownCount) } ?? true
     }
 }

@@ -23,10 +23,12 @@ extension ReplicationEngine {
         var effects: [Effect] = []
         if store.gc.awaitsMeeting, rows.contains(where: store.gc.withholds) {
             // Only a reconciliation may bring an offline create.
-            own.skipNumber()
+            skipNumber()
         } else {
             let messages: [ChangesForms] = own.number(rows, maxBatchBytes: own.sender.maxBatchBytes(table))
-            effects = messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
+            effects =
+                table.star.showsViews
+                ? sendToSites(messages) : messages.flatMap { broadcast($0, skipping: [], isOwn: true) }
         }
         stats.sentRows += rows.count
         if !rows.allSatisfy(\.isResent) {
@@ -42,9 +44,14 @@ extension ReplicationEngine {
 
     /// Commits were dropped before `committed` got them. They take a number that no pull brings, so peers reconcile.
     package mutating func commitsDropped(at now: EngineInstant) {
-        own.skipNumber()
+        skipNumber()
         ledger.unshared.noteUncounted(at: now)
         own.heartbeats.hasten(to: now + configuration.tailHeartbeatDelay)
+    }
+
+    private mutating func skipNumber() {
+        own.skipNumber()
+        forwarding.noteGap(at: own.head)
     }
 
     private mutating func broadcast(_ forms: ChangesForms, skipping: [PeerAddress], isOwn: Bool) -> [Effect] {
@@ -113,7 +120,11 @@ extension ReplicationEngine {
                 at: now)
         case .deltas(let deltas) where awaitsDonor: discard(deltas.changes, at: now)
         case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
-        case .fragment: break
+        case .skip(let skip) where table.has(skip.stream.origin) && !awaitsDonor:
+            follow(skip.stream, from: skip.numbers.lowerBound - 1)
+            streams.noteSkip(skip)
+            reviewGap(of: skip.stream.origin, at: now)
+        case .fragment, .skip: break
         }
         return []
     }
@@ -135,9 +146,11 @@ extension ReplicationEngine {
         return true
     }
 
-    /// Counts a message; `false`: it is of another cluster.
+    /// Counts a message; `false`: it is of another cluster, or was meant for another site whose address this node has now.
     private mutating func admit(_ changes: ReplicationMessage.Changes) -> Bool {
-        let isAdmitted: Bool = own.cluster.admits(changes.cluster, isMember: table.has(changes.stream.origin))
+        let isAdmitted: Bool =
+            own.cluster.admits(changes.cluster, isMember: table.has(changes.stream.origin))
+            && table.star.own?.heldSite.map { site in changes.rows.allSatisfy { $0.key.isVisible(at: site) } } ?? true
         stats.receivedMessages += 1
         if !isAdmitted { stats.foreignMessages += 1 }
         return isAdmitted
@@ -149,7 +162,7 @@ extension ReplicationEngine {
         from sender: PeerAddress?, at now: EngineInstant
     ) {
         let origin: NodeID = changes.stream.origin
-        let needsRelay: Bool = delivery == .broadcast(reachedEveryone: false)
+        let needsRelay: Bool = delivery == .broadcast(reachedEveryone: false) && !table.star.isSeparate
         guard admit(changes) else { return }
         var isNew: Bool = origin != table.id
         // Streams of strangers would push those of members out, and a message of an earlier start is rare and late. Both
@@ -238,8 +251,7 @@ extension ReplicationEngine {
             if hasRefused, newsCount < message.rows.count {
                 noteLost(message, at: now)
             } else if let forms = message.forwarded, table.star.hasSpokes {
-                let entry = HubOutbox.Entry(origin: message.stream.origin, forms: forms)
-                forwarding.outbox.append(entry, interval: table.batchInterval, at: now)
+                forwarding.append(forms, of: message.stream.origin, table, at: now)
             }
             stats.mergedRows += newsCount
             streams.noteMerged(message)
@@ -252,7 +264,7 @@ extension ReplicationEngine {
             effects.append(.emit(.clockAhead(count: outcome.aheadCount, furthest: furthest)))
         }
         guard table.star.isComplete else { return effects }
-        return effects + receiveWaitingHeartbeat(at: now) + advanceOutbox(at: now)
+        return effects + receiveWaitingHeartbeat(at: now) + advanceOutboxes(at: now)
     }
 
     /// The store could not merge and has changed nothing. A reconciliation has to bring the rows again.

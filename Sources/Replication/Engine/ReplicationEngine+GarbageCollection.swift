@@ -32,7 +32,8 @@ extension ReplicationEngine {
 
     /// Tells the store that a peer has its watermark, since no reconciliation has to exchange equal ones. See `OwnWrites`.
     func noteWatermark(in heartbeat: ReplicationMessage.Heartbeat) -> [Effect] {
-        let isEqual: Bool = !heartbeat.isBlank && heartbeat.gcDigest == store.gc.shortDigest
+        let digest: UInt32 = store.gc.shortDigest(for: table.view(of: heartbeat.stream.origin))
+        let isEqual: Bool = !heartbeat.isBlank && heartbeat.gcDigest == digest
         return isEqual && !store.gc.knowsWatermark ? [.collect(.confirmWatermark)] : []
     }
 
@@ -44,7 +45,8 @@ extension ReplicationEngine {
         let areBothOpen: Bool = lifecycle.isActive && heartbeat.isReady
         guard areBothOpen, !reconciliations.isActive(with: peer.nodeID) else { return [] }
         let differs: Bool =
-            heartbeat.gcDigest != store.gc.shortDigest || ledger.mustTellRoster(after: heartbeat, table, at: now)
+            heartbeat.gcDigest != store.gc.shortDigest(for: table.star.view(of: peer))
+            || ledger.mustTellRoster(after: heartbeat, table, at: now)
         guard differs || lifecycle.seeksReadmission(ledger) || store.gc.awaitsMeeting else {
             reconciliations.resetBackoff(of: .gcDigest, with: peer.nodeID)
             return []
@@ -85,7 +87,7 @@ extension ReplicationEngine {
     /// The store has carried out the request of `.collect`; `nil`: it has failed.
     package mutating func collected(_ request: GCRequest, _ answer: GCAnswer?, at now: EngineInstant) -> [Effect] {
         switch request {
-        case .amend, .confirmWatermark, .survey, .keep, .noteMeeting: []
+        case .amend, .confirmWatermark, .survey, .keep, .noteMeeting, .noteFetched: []
         default: gc.answered(answer, store, ledger, at: now).map { [.collect($0)] } ?? advanceRound(at: now)
         }
     }
@@ -97,7 +99,7 @@ extension ReplicationEngine {
         var effects: [Effect] = gc.amendment(store, lifecycle, ledger, table, at: now).map { [.collect($0)] } ?? []
         effects += gc.reportHoldups(store, ledger, table, isOpen: lifecycle.isOpen, at: now).map(Effect.emit)
         if let survey = gc.survey(store, lifecycle, ledger, table, at: now) { effects.append(.collect(survey)) }
-        return effects + advanceRound(at: now)
+        return effects + noteFetchedSites() + advanceRound(at: now)
     }
 
     mutating func advanceRound(at now: EngineInstant) -> [Effect] {

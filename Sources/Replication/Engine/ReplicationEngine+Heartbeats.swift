@@ -41,6 +41,11 @@ extension ReplicationEngine {
             forwarding.noteTold(heartbeat.summary)
             if heartbeat.summary == table[report: hub.nodeID].summary { forwarding.agreedAt = now }
         }
+        if table.star.showsViews {
+            forwarding.hastenBatches(at: now) { $0.spokes.contains { $0.place?.role != .attached } }
+            return advanceOutboxes(at: now)
+        }
+        if table.star.isSeparate { return [.addressedHeartbeat(heartbeat, to: peers.map(\.address))] }
         let addressees: [PeerAddress] = table.star.addressees
         guard !addressees.isEmpty else { return [.heartbeat(heartbeat)] }
         return [.heartbeat(heartbeat), .addressedHeartbeat(heartbeat, to: addressees)]
@@ -48,26 +53,34 @@ extension ReplicationEngine {
 
     /// A heartbeat for one peer. It carries no clock reading.
     private mutating func heartbeat(for peer: ReplicationPeer, at now: EngineInstant) -> Effect {
-        .send(ReplicationMessage.encode(describeSelf(at: now)), to: peer.address)
+        .send(ReplicationMessage.encode(describeSelf(to: peer, at: now)), to: peer.address)
     }
 
-    private mutating func describeSelf(at now: EngineInstant) -> ReplicationMessage.Heartbeat {
+    private mutating func describeSelf(to peer: ReplicationPeer? = nil, at now: EngineInstant)
+        -> ReplicationMessage.Heartbeat
+    {
+        guard !table.star.showsViews else { return describeSelf(to: peer, telling: [], at: now) }
         var others: [ReplicationMessage.StreamHead] = streams.headsToTell(of: nil, ledger, using: &generator, at: now)
         // The hub tells the heads of other sites.
         if table.star.isAttached { others.removeAll { table.star.isDistant($0.stream.origin) } }
         if table.star.isHub { others = Array(others.prefix(HubOutbox.maxHeads)) }
-        return describeSelf(telling: others, at: now)
+        return describeSelf(to: peer, telling: others, at: now)
     }
 
-    func describeSelf(telling others: [ReplicationMessage.StreamHead], at now: EngineInstant)
+    /// Only the hub of separate sites tells its peers different things.
+    func describeSelf(to peer: ReplicationPeer?, telling others: [ReplicationMessage.StreamHead], at now: EngineInstant)
         -> ReplicationMessage.Heartbeat
     {
-        ReplicationMessage.Heartbeat(
-            stream: own.id, head: own.storedHead, summary: store.summary, isReady: lifecycle.isActive,
-            isSynced: isSynced,
-            isBlank: lifecycle.isBlank, missesNodes: !lifecycle.isProved && ledger.misses(.unreached),
-            replicaSum: toldReplicaSum, witness: isWitness(at: now) ? table.membersSum : nil,
-            cluster: own.cluster.unfounded, others: others, gcDigest: store.gc.shortDigest, report: hubReport(at: now))
+        let view: SiteID? = peer.flatMap(table.star.view(of:))
+        let feed: HubFeed? = table.star.showsViews ? forwarding.feeds.first { $0.view == view } : nil
+        let isWitness: Bool = !table.star.showsViews && isWitness(at: now)
+        return ReplicationMessage.Heartbeat(
+            stream: own.id, head: min(own.storedHead, feed?.head ?? .max), summary: store.summary(in: view),
+            isReady: lifecycle.isActive, isSynced: isSynced(for: view), isBlank: lifecycle.isBlank,
+            missesNodes: !lifecycle.isProved && ledger.misses(.unreached) || isIncomplete(for: view),
+            replicaSum: toldReplicaSum, witness: isWitness ? table.membersSum : nil, cluster: own.cluster.unfounded,
+            others: others, gcDigest: store.gc.shortDigest(for: view),
+            report: hubReport(on: feed?.spokes ?? peers, at: now))
     }
 
     /// While all replicas run, each one sees for itself who they are.
@@ -93,9 +106,11 @@ extension ReplicationEngine {
         let node: NodeID = heartbeat.stream.origin
         // Only heartbeats of members count. Those of other nodes would fill the memory.
         guard let peer = table[node] else { return [] }
-        let isEqual: Bool = heartbeat.summary == store.summary
+        let view: SiteID? = table.star.view(of: peer)
+        let summary: TreeSummary = store.summary(in: view)
+        let isEqual: Bool = heartbeat.summary == summary
         // An attached peer has the root of the last batch, while this node may have gone on.
-        let isHere: Bool = isEqual || (peer.place?.role == .attached && forwarding.hasHad(heartbeat.summary))
+        let isHere: Bool = isEqual || forwarding.hasHad(heartbeat.summary, like: peer, table.star)
         table.noteSign(at: now)
         ledger.unshared.note(heartbeat, isEqual: isEqual, own: own.id, at: now)
         var effects: [Effect] = agreeOnCluster(with: peer, heartbeat, at: now)
@@ -111,7 +126,7 @@ extension ReplicationEngine {
         let before: PeerReport = table[report: node]
         greet(after: before, heartbeat, at: now)
         let isUpToDate: Bool = streams[node]?.window.head == heartbeat.head && streams.merges.isEmpty
-        table.note(heartbeat, own: isHere ? heartbeat.summary : store.summary, isUpToDate: isUpToDate, at: now)
+        table.note(heartbeat, own: isHere ? heartbeat.summary : summary, isUpToDate: isUpToDate, at: now)
         ledger.note(.missesNodes(heartbeat.missesNodes), from: node)
         let covers: Bool = isFresh && isHere
         if covers {
@@ -121,11 +136,15 @@ extension ReplicationEngine {
         if node == table.star.hub?.nodeID { effects += followHub(heartbeat, isEqual: isEqual, at: now) }
         // A hub vouches only for peers that it has covered.
         let needsCoverage: Bool = table.star.isHub && heartbeat.isReady && ledger.coveredUntil(node) == nil
-        if needsCoverage || table.hasDifferedForLong(peer, at: now) { enqueue(.comparison, with: node, at: now) }
+        let hasUnfetchedSite: Bool = heartbeat.isSynced && !covers && !store.hasFetched(peer.place?.siteID, table)
+        if needsCoverage || hasUnfetchedSite || table.hasDifferedForLong(peer, at: now) {
+            enqueue(.comparison, with: node, at: now)
+        }
         lifecycle.noteHeartbeat(of: node, ledger, table)
 
         effects += noteWatermark(in: heartbeat) + lookAgain(at: node, at: now)
         let coversSyncedPeer: Bool = covers && heartbeat.isSynced
+        if coversSyncedPeer { ledger.note(.syncedCoverage(until: arrivedAt), from: node) }
         if coversSyncedPeer, lifecycle.isOpen { effects += proveBySyncedPeer(since: arrivedAt) }
         effects += judgeProof()
         let hasOpened: Bool = heartbeat.isReady && !before.isReady
@@ -169,7 +188,8 @@ extension ReplicationEngine {
         let isStopping: Bool = before.isReady && !heartbeat.isReady
         guard isStopping, table.idleInterval != nil else { return }
         own.heartbeats.hasten(to: now)
-        forwarding.outbox.hasten(at: now)
+        let view: SiteID? = table.view(of: heartbeat.stream.origin)
+        forwarding.hastenBatches(at: now) { $0.view == view }
     }
 
     // MARK: Obstacles

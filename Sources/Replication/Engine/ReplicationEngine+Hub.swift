@@ -15,35 +15,45 @@ extension ReplicationEngine {
     @inline(__always)  // A call would copy the whole engine.
     func forwards(from origin: NodeID, isBroadcast: Bool) -> Bool {
         guard table.star.hasSpokes, configuration.uses(.hubForwarding) else { return false }
-        return !isBroadcast || table.isLarge || table[origin]?.place?.role == .attached
+        return !isBroadcast || table.star.isSeparate || table.isLarge || table[origin]?.place?.role == .attached
     }
 
-    /// Sends the next batch to the attached peers, if it is due.
-    mutating func advanceOutbox(at now: EngineInstant) -> [Effect] {
-        guard table.star.hasSpokes, forwarding.outbox.isDue(isMerging: !streams.merges.isEmpty, at: now) else {
-            return []
+    /// Sends the batches that are due.
+    mutating func advanceOutboxes(at now: EngineInstant) -> [Effect] {
+        var effects: [Effect] = []
+        for index in forwarding.feeds.indices
+        where forwarding.feeds[index].outbox.isDue(isMerging: !streams.merges.isEmpty, at: now) {
+            effects += sendBatch(ofFeed: index, at: now)
         }
-        var heartbeat: ReplicationMessage.Heartbeat = describeSelf(telling: [], at: now)
-        guard let batch = forwarding.outbox.take(heartbeat, table, at: now) else { return [] }
+        return effects
+    }
+
+    private mutating func sendBatch(ofFeed index: Int, at now: EngineInstant) -> [Effect] {
+        let spokes: [ReplicationPeer] = forwarding.feeds[index].spokes
+        var heartbeat: ReplicationMessage.Heartbeat = describeSelf(to: spokes[0], telling: [], at: now)
+        guard let batch = forwarding.feeds[index].outbox.take(heartbeat, table, at: now) else { return [] }
         let writers: Set<NodeID> = Set(batch.entries.map(\.origin))
-        let origins: [NodeID] = [writers, batch.earlierOrigins.subtracting(writers)].flatMap {
+        var origins: [NodeID] = [writers, batch.earlierOrigins.subtracting(writers)].flatMap {
             $0.sorted().shuffled(using: &generator)
         }
+        // A separate site follows no stream of another one.
+        if table.star.isSeparate { origins.removeAll { origin in !spokes.contains { $0.nodeID == origin } } }
         heartbeat.others = streams.headsToTell(
             of: Array(origins.prefix(HubOutbox.maxHeads)), ledger, using: &generator, at: now)
         forwarding.noteTold(heartbeat.summary)
+        forwarding.feeds[index].roots.note(heartbeat.summary)
         stats.relayedMessages += batch.entries.count
-        let changes: [Effect] = own.sender.forward(batch.entries, table)
-        return changes + [
-            .addressedHeartbeat(heartbeat, to: table.star.spokes.map(\.address))
-        ]
+        return own.sender.forward(batch.entries, to: spokes, table)
+            + [.addressedHeartbeat(heartbeat, to: spokes.map(\.address))]
     }
 
-    /// `nil`: this node is no hub, or vouches for nothing.
-    func hubReport(at now: EngineInstant) -> HubReport? {
+    /// The report on these peers; `nil`: this node is no hub, or vouches for nothing.
+    func hubReport(on peers: [ReplicationPeer], at now: EngineInstant) -> HubReport? {
         guard table.star.isHub, lifecycle.isServing, lifecycle.isProved else { return nil }
-        let doubted: [NodeID] = configuration.uses(.hubDoubts) ? table.unheard(ledger, streams.followed, at: now) : []
-        return doubted.count <= HubReport.maxDoubted ? HubReport(membersSum: table.membersSum, doubted: doubted) : nil
+        let doubted: [NodeID] =
+            configuration.uses(.hubDoubts) ? table.unheard(among: peers, ledger, streams.followed, at: now) : []
+        guard doubted.count <= HubReport.maxDoubted else { return nil }
+        return HubReport(membersSum: table.membersSum(of: peers), doubted: doubted)
     }
 
     // MARK: On the other nodes

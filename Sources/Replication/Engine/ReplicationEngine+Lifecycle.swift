@@ -107,7 +107,7 @@ extension ReplicationEngine {
         guard lifecycle.isOpen else { return [] }
         // The news may end the wait of other nodes. In a large cluster it takes several steps to reach all.
         own.heartbeats.hasten(to: .zero)
-        return [.emit(.becameSynced)]
+        return store.hasFetched(nil, table) ? [.emit(.becameSynced)] : noteFetchedSites()
     }
 
     // MARK: Copies
@@ -130,7 +130,8 @@ extension ReplicationEngine {
         if let retirement = lifecycle.retirement {
             return retirement.deadline == nil ? [.emit(.retirementEnded(.done))] : []
         }
-        guard !table.isEmpty else { return [.emit(.retirementEnded(.noHeir))] }
+        let hasHeir: Bool = peers.contains { table.star.view(of: $0) == nil || !configuration.uses(.wholeHeir) }
+        guard hasHeir else { return [.emit(.retirementEnded(.noHeir))] }
         guard store.rescuedCount == 0 else { return [.emit(.retirementEnded(.hasRescued))] }
         lifecycle.beginRetirement(at: now)
         store.edits.want(at: now)
@@ -162,8 +163,8 @@ extension ReplicationEngine {
         let saved: SavedComparisons = ledger.saved(under: store.gc.roster)
         let saving: [Effect] = saved == store.gc.comparisons ? [] : [.collect(.amend(Roster(), comparisons: saved))]
         // First, this heartbeat tells the other nodes that this one is no longer open or synced.
-        forwarding.outbox.hasten(at: now)
-        return heartbeat(at: now) + advanceOutbox(at: now) + saving + advanceHandOver(at: now)
+        forwarding.hastenBatches(at: now)
+        return heartbeat(at: now) + advanceOutboxes(at: now) + saving + advanceHandOver(at: now)
     }
 
     mutating func advanceHandOver(at now: EngineInstant) -> [Effect] {
@@ -176,7 +177,10 @@ extension ReplicationEngine {
             lifecycle.endHandOver()
             return [.emit(.handedOver(end))]
         }
-        let heirs: [ReplicationPeer] = table.ranked(peers, using: &generator, at: now)
+        var heirs: [ReplicationPeer] = table.ranked(peers, using: &generator, at: now)
+        if table.star.showsViews, case let open = ledger.lacking(handOver.need) {
+            heirs = heirs.filter { open.contains($0.nodeID) } + heirs.filter { !open.contains($0.nodeID) }
+        }
         return grant(handOver.request(with: heirs, store.edits, configuration), at: now).map(Effect.reconcile)
     }
 }

@@ -10,11 +10,12 @@ extension ReplicationEngine {
         let begun: [ReplicationPeer] = reconciliations.begin(request, at: now) { node, isWanted, backfill in
             guard !backfill.holdsBack(request.reason, with: node, store, table) else { return nil }
             let report: PeerReport = table[report: node]
-            if request.purpose == .repair, backfill.isDue(with: report, ledger[node], store, lifecycle) {
-                backfill.begin(with: node, report)
+            let view: SiteID? = table.view(of: node)
+            if request.purpose == .repair, backfill.isDue(with: report, in: view, ledger[node], store, lifecycle) {
+                backfill.begin(with: node, in: view, report)
             }
             var baseline = ActiveReconciliation.Baseline(
-                stream: streams[node]?.extent, edits: store.edits, ownHead: own.storedHead)
+                stream: streams[node]?.extent, edits: store.edits, ownHead: own.storedHead, view: view)
             guard isWanted || waits.needComparisons else { return baseline }
             baseline.isComparison = true
             baseline.offeredMilliseconds = ledger.least(\.wallMilliseconds) { $0 != node }
@@ -51,7 +52,8 @@ extension ReplicationEngine {
         for var queued in reconciliations.queue {
             // The peer may have moved since.
             guard let node = queued.candidates.first?.nodeID, let peer = table[node] else { continue }
-            let mayDiffer: Bool = table[report: node].summary != store.summary || table.isQuiet(node, at: now)
+            let summary: TreeSummary = store.summary(in: table.star.view(of: peer))
+            let mayDiffer: Bool = table[report: node].summary != summary || table.isQuiet(node, at: now)
             // No window shows the loss of a batch.
             let sendsBatches: Bool = table.star.isAttached && node == table.star.hub?.nodeID
             let isGap: Bool = queued.reason == .gap
@@ -70,12 +72,17 @@ extension ReplicationEngine {
     /// What the reconciliation that `.reconcile` asked for is to do.
     package func plan(with peer: ReplicationPeer) -> ReconciliationPlan {
         let led: ActiveReconciliation? = reconciliations[peer.nodeID]
+        var purpose: ReconciliationPurpose = led?.request.purpose ?? .repair
+        if case .propose(let proposal) = purpose, let view = table.star.view(of: peer) {
+            purpose = .propose(proposal.restricted(to: view))
+        }
         var plan = ReconciliationPlan(
-            purpose: led?.request.purpose ?? .repair, seniority: lifecycle.copies.seniority,
-            donor: led?.namesDonor == true ? peer.nodeID : nil,
+            purpose: purpose, seniority: lifecycle.copies.seniority,
+            donor: led?.namesDonor == true || table.star.isSeparate ? peer.nodeID : nil,
             mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
             asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
         plan.backfillKey = reconciliations.backfill.key(for: peer.nodeID)
+        plan.site = table.star.site(ofReconciliationWith: peer)
         return plan
     }
 
@@ -84,6 +91,7 @@ extension ReplicationEngine {
     package mutating func reconciliationAccepted(
         by node: NodeID, _ heads: [ReplicationMessage.StreamHead], wallMilliseconds: UInt64 = 0, at now: EngineInstant
     ) {
+        let heads: [ReplicationMessage.StreamHead] = believed(heads, from: node)
         reconciliations.noteAccepted(by: node, heads, wallMilliseconds: wallMilliseconds, at: now)
         guard lifecycle.isDonor(node) else { return }
         for origin in streams.expect(heads, hasDiscarded: awaitsDonor) { reviewGap(of: origin, at: now) }
@@ -91,7 +99,7 @@ extension ReplicationEngine {
 
     /// The donor has told its GC state.
     package mutating func noteState(_ state: GCState, of donor: NodeID) {
-        if !state.watermark.includes(store.gc.watermark) { reconciliations.noteFork(of: donor) }
+        reconciliations.noteWatermark(state.watermark, of: donor, own: store.gc.watermark)
     }
 
     /// The reconciliation has merged or skipped rows, so it makes progress.
@@ -100,7 +108,9 @@ extension ReplicationEngine {
     }
 
     /// The question that the store gets in a reconciliation with `peer`, whichever side leads it.
-    package mutating func vet(_ question: StoreQuestion, of peer: NodeID, at now: EngineInstant) -> StoreQuestion {
+    package mutating func vet(_ question: StoreQuestion, of peer: NodeID, in view: SiteID? = nil, at now: EngineInstant)
+        -> StoreQuestion
+    {
         let mayDoubt: Bool = configuration.uses(.floorDoubt)
         // The rounds of a node with an old snapshot seem to include those that it has forgotten.
         let doubtsAll: Bool = mayDoubt && lifecycle.admission.past == .evictedUnproven
@@ -115,13 +125,18 @@ extension ReplicationEngine {
             reconciliations.backfill.note(rows, isLast: isLast, store, at: now)
             return .backfill(rows, from: doubtsAll ? watermark.doubted : watermark, isLast: isLast)
         case .collect(.forget(let rows)) where mayDoubt:
+            // Among separate sites only the hub leads rounds, so a watermark that it lacks comes from its own past.
+            let isExplained: Bool = table.star.showsViews || reconciliations[peer]?.hasKnownRounds == true
+            if table.star.isSeparate, isExplained, configuration.uses(.siteRefusals) { return question }
             let hasForked: Bool = reconciliations[peer]?.hasForked == true
             let keeps: Bool = lifecycle.keepsRowsRefused(by: peer, hasForked: hasForked, ledger, table, at: now)
             return keeps ? .collect(.dispute(rows)) : question
         case .collect(.meet(var state)) where !configuration.uses(.offlineStarts):
             state.offlineStarts = nil
             return .collect(.meet(state))
-        default: return question
+        case .collect, .adopt, .inView: return question
+        case .topSums, .bucketSums, .digests, .compare, .rows, .rest, .page:
+            return view.map { .inView($0, question) } ?? question
         }
     }
 
@@ -160,8 +175,10 @@ extension ReplicationEngine {
         // With a leaving node, a reconciliation would not prove that a remaining one has the data.
         guard !lifecycle.isStopping, !gc.isHalfClosed else { return nil }
         var initiator: NodeID = table.id
+        var view: SiteID?
         if case .open(let open) = open {
-            initiator = open.node
+            guard table.star.serves(open.site) || open.node == table.id else { return nil }
+            (initiator, view) = (open.node, table.star.view(ofReconciliationAt: open.site))
             // A node without peers has no other way to meet its cluster.
             let isStranger: Bool = own.cluster.isStrange(open.cluster.shortHash, isMember: table.has(initiator))
             if isStranger, !table.isEmpty { return nil }
@@ -170,17 +187,20 @@ extension ReplicationEngine {
         let isCovered: Bool = ledger[initiator]?.stay?.coveredUntil != nil
         let time: Int64 = Sweeper.sweepableMilliseconds(store, lifecycle, configuration, isCovered: isCovered, at: now)
         return ReconciliationDonor(
-            node: table.id, isSynced: isSynced, wallMilliseconds: UInt64(clamping: time),
-            heads: storedHeads(for: initiator, at: now), rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster),
+            node: table.id, isSynced: isSynced(for: view), wallMilliseconds: UInt64(clamping: time),
+            heads: storedHeads(for: initiator, at: now),
+            rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster) && !isIncomplete(for: view),
             editLagMilliseconds: heldSince.map(store.edits.toldLagMilliseconds) ?? 0,
             takesRows: reconciliations.storeBackoff.takeTurn(at: now), limit: configuration.readLimit)
     }
 
     /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node
-    /// gets all of them, and any node from its hub. The others get those of streams that have moved lately.
+    /// gets all of them, and any node from its hub. The others get those of streams that have moved lately. A separate site
+    /// gets only its own.
     mutating func storedHeads(for node: NodeID, at now: EngineInstant) -> [ReplicationMessage.StreamHead] {
         let getsAll: Bool = table.count <= configuration.maxHeads || !table[report: node].isReady || table.star.isHub
-        let origins: [NodeID]? = getsAll ? peers.map(\.nodeID) : nil
+        let followed: [ReplicationPeer] = peers.filter { table.star.view(of: $0) == table.view(of: node) }
+        let origins: [NodeID]? = getsAll ? followed.map(\.nodeID) : nil
         let stored = ReplicationMessage.StreamHead(stream: own.id, head: own.storedHead)
         return [stored] + streams.headsToTell(of: origins, ledger, using: &generator, at: now)
     }

@@ -12,7 +12,7 @@ extension ReplicationEngine {
     /// Whether the hand-over has begun.
     package var isStopping: Bool { lifecycle.isStopping }
     /// Whether this node has the cluster's data: a comparison has proved it, and the data of all peers keeps coming.
-    package var isSynced: Bool { lifecycle.isSynced(table) }
+    package var isSynced: Bool { isSynced(for: nil) }
     /// Whether a proof is still to be given, for which `setSurroundings` has to tell the state of the seeds.
     package var needsProof: Bool { !lifecycle.isProved }
     /// Whether the database is new, and has neither had the data of a member nor founded the cluster.
@@ -20,7 +20,7 @@ extension ReplicationEngine {
     /// Whether no time-out ends the start of such a node.
     package var awaitsFirstMeeting: Bool { lifecycle.meeting.isRequired }
     /// What the proof waits for, besides seeds, and the members that have to be upgraded.
-    package var awaited: [Awaited] { Awaited.all(ledger, table) }
+    package var awaited: [Awaited] { Awaited.all(store, ledger, table) }
     /// How long this start may take; `nil`: as long as it makes progress. Known after `begin`.
     package var startLimit: Duration? { lifecycle.start.limit }
     /// Whether this node may open without the data of its peers, and has not got that of any yet.
@@ -130,7 +130,8 @@ extension ReplicationEngine {
     /// For how long a peer has shown another root than `own`; `nil`: it shows the same one, or its next heartbeat will tell.
     package func difference(of node: NodeID, from own: TreeSummary, at now: EngineInstant) -> Duration? {
         table[report: node].difference(
-            from: own, isOverdue: table.isQuiet(node, at: now), areRare: idleInterval != nil, at: now)
+            from: table.view(of: node).map(store.summary(in:)) ?? own, isOverdue: table.isQuiet(node, at: now),
+            areRare: idleInterval != nil, at: now)
     }
 
     /// Whether a heartbeat of this node has come.

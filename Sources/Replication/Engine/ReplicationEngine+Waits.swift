@@ -30,8 +30,9 @@ extension ReplicationEngine {
         }
         guard waits.hasRequests else { return effects }
         let isSynced: Bool = lifecycle.isSynced(table)
-        let demand: Waits.Demand = waits.advance(stored, store, ledger, table, isSynced: isSynced, &effects)
-        for probe in demand.probes { if let effect = own.message(for: probe) { effects.append(effect) } }
+        let demand: Waits.Demand = waits.advance(
+            stored, store, ledger, table, feeds: forwarding.feeds, isSynced: isSynced, &effects)
+        for probe in demand.probes { if let effect = own.message(for: probe, table) { effects.append(effect) } }
         if demand.distantHead > 0 {
             effects += sendToDistant(upTo: demand.distantHead)
             effects += waits.askDistant(for: demand, own: own.id, ledger, table)
@@ -52,6 +53,11 @@ extension ReplicationEngine {
     mutating func note(_ answer: ReplicationMessage.Heads, at now: EngineInstant) {
         guard table.has(answer.sender.origin) else { return }
         ledger.unshared.note(answer.heads, own: own.id, at: now)
+        var answer: ReplicationMessage.Heads = answer
+        if table.star.showsViews {
+            answer.heads =
+                answer.heads.filter { $0.stream == own.id } + believed(answer.heads, from: answer.sender.origin)
+        }
         waits.note(answer, storedHeads(at: now))
     }
 

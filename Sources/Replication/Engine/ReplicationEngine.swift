@@ -64,7 +64,7 @@ package struct ReplicationEngine: Sendable {
         if let deadline = streams.nextDeadline { earliest = min(earliest, deadline) }
         if let deadline = waits.nextDeadline { earliest = min(earliest, deadline) }
         if let deadline = reconciliations.wakeTime { earliest = min(earliest, deadline) }
-        if table.star.hasSpokes { earliest = min(earliest, forwarding.outbox.due) }
+        if let deadline = forwarding.nextBatch { earliest = min(earliest, deadline) }
         return earliest
     }
 
@@ -86,7 +86,7 @@ package struct ReplicationEngine: Sendable {
         compareWithHub(at: now)
         effects += advanceFirstSync(at: now) + judgeProof()
         effects += advanceGaps(at: now) + advanceQueue(at: now)
-        return effects + advanceOutbox(at: now) + advanceHandOver(at: now)
+        return effects + advanceOutboxes(at: now) + advanceHandOver(at: now)
     }
 
     private mutating func reportProgress(at now: EngineInstant) -> [Effect] {
@@ -121,7 +121,8 @@ package struct ReplicationEngine: Sendable {
         store.tombstoneCount = tombstoneCount
         store.rescuedCount = rescuedCount
         let old: GCState = exchange(&store.gc, with: state)
-        let effects: [Effect] = state.isFull && !old.isFull ? [.emit(.rosterFull)] : []
+        var effects: [Effect] = state.isFull && !old.isFull ? [.emit(.rosterFull)] : []
+        if state.fetchedSites != old.fetchedSites, isSynced { effects.append(.emit(.becameSynced)) }
         return state.base == old.base ? effects : effects + noteRosterAndWatermark(after: old, at: now)
     }
 
@@ -163,7 +164,7 @@ package struct ReplicationEngine: Sendable {
     {
         let wasAttached: Bool = table.star.isAttached
         let change: PeerTable.Change = table.replace(with: newPeers, isInRush: isInRush, at: now)
-        if !table.star.hasSpokes { forwarding.outbox = HubOutbox() }
+        forwarding.arrangeFeeds(table.star, ownHead: own.head)
         ledger.relist(under: store.gc.roster, table, at: now)
         streams.handle(change)
         reconciliations.handle(change)

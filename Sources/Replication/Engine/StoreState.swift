@@ -4,6 +4,7 @@ internal import ACSReplicatedData
 struct StoreState: Sendable {
     /// The root hash and the number of rows.
     var summary: TreeSummary = .empty
+    var sites = SiteSummaries()
     /// The earliest expiry of a record, in milliseconds since 1970; `nil`: no record has a time to live.
     var nextExpiry: Int64?
     var lifeExtension: LifeExtension = .ofNoRecords

@@ -35,7 +35,7 @@ struct GarbageCollection: Sendable {
     mutating func advanceRound(
         _ store: StoreState, _ lifecycle: Lifecycle, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant
     ) -> GarbageCollector.Step {
-        guard store.tombstoneCount > 0, !store.gc.isFull, lifecycle.mayVisit else { return .wait }
+        guard store.tombstoneCount > 0, !store.gc.isFull, lifecycle.mayVisit, table.mayLead else { return .wait }
         guard configuration.uses(.turns) || !ledger.misses(.nonPeerReplica) else { return .wait }
         let mayLead: Bool = lifecycle.mayLeadRound(ledger, table)
         return collector.advance(plan(store, ledger), mayLead: mayLead, store.gc, ledger, table, at: now)
@@ -68,11 +68,15 @@ struct GarbageCollection: Sendable {
         collector.reconciliationEnded(with: end.peer, round: led.round, isProof: end.outcome?.isProof == true, at: now)
     }
 
-    /// While all replicas run, each round lists its tombstones, which spares the replicas a rejoining.
+    /// While all replicas run, each round lists its tombstones, which spares the replicas a rejoining. The hub of
+    /// separate sites has the tombstones of all, so its rounds take as many as are due.
     private func plan(_ store: StoreState, _ ledger: Ledger) -> Round.Plan {
-        Round.Plan(
+        let hasSites: Bool = configuration.place?.isSeparate == true
+        var plan = Round.Plan(
             leader: ledger.members.id, age: dueAge(store), pageSize: configuration.roundPageSize,
-            isBounded: !ledger.misses(.nonPeerReplica))
+            isBounded: !ledger.misses(.nonPeerReplica) && !hasSites)
+        plan.hasSeparateSites = hasSites
+        return plan
     }
 
     /// The age from which a tombstone is collected. A retention of one interval or less waits for no late delete.

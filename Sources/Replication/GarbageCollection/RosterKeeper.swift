@@ -66,7 +66,7 @@ struct RosterKeeper: Sendable {
         in roster: inout Roster, _ standing: Standing, _ store: StoreState, _ members: Members, _ table: PeerTable,
         at now: EngineInstant
     ) -> VersionVector {
-        let replicas: [Roster.Replica] = roster.replicas
+        let replicas: [Roster.Replica] = roster.replicas.filter { table.mayLead || table.star.replicates(with: $0) }
         let absent: [Roster.Replica] = replicas.filter { $0.nodeID != members.id && !table.has($0.nodeID) }
         missedSince = Dictionary(uniqueKeysWithValues: absent.map { ($0.nodeID, missedSince[$0.nodeID] ?? now) })
         // A minority evicts nobody: the others may run behind a cut, even after a farewell, and confirm writes there. Half
@@ -75,7 +75,7 @@ struct RosterKeeper: Sendable {
         let runningCount: Int = replicas.count - absent.count
         let lostCount: Int = absent.count { !standing.isSynced || members.name(of: $0.nodeID) != nil }
         let isMajority: Bool = runningCount > lostCount && runningCount >= absent.count
-        let mayExpire: Bool = isMajority && (standing.isSynced || standing.hasCompared)
+        let mayExpire: Bool = table.mayLead && isMajority && (standing.isSynced || standing.hasCompared)
         let wall = HybridTime(milliseconds: store.wallMilliseconds)
         var absences = VersionVector()
         for replica in absent {

@@ -123,7 +123,7 @@ struct Sweeper: Sendable {
         let hasSavedProof: Bool =
             isUndisturbed && !store.gc.comparisons.isEmpty && ledger.hasComparedAll(mayBeSaved: true)
         let hasProof: Bool = lifecycle.isSynced(table) || hasSavedProof || !configuration.uses(.sweepProof)
-        guard hasProof, configuration.uses(.sweep) else { return nil }
+        guard hasProof, table.mayLead, configuration.uses(.sweep) else { return nil }
         let rank: Int = table.peers.count { peer in
             let maySweep: Bool = table.isLarge || table[report: peer.nodeID].isSynced
             return maySweep && table.goesFirst(peer.nodeID)

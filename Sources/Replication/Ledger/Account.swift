@@ -39,6 +39,7 @@ struct Account: Sendable {
     var comparison: PeerComparison?
     /// It has been a peer, also of an earlier process.
     var hasGone: Bool = false
+    private var syncedUntil: EngineInstant?
     private var handOver: HandedOver?
     private var handOverToHeir: HandedOver?
     private var lastRound: Int = 0
@@ -57,6 +58,7 @@ struct Account: Sendable {
         switch evidence {
         case .vouched(let until): stay?.vouchedUntil = max(old?.vouchedUntil ?? until, until)
         case .coverage(let until): stay?.coveredUntil = max(old?.coveredUntil ?? until, until)
+        case .syncedCoverage(let until): syncedUntil = max(syncedUntil ?? until, until)
         case .missesNodes(let misses): stay?.missesNodes = misses
         case .roster(let since): stay?.toldAt = max(old?.toldAt ?? since, since)
         case .comparison(let new):
@@ -74,7 +76,7 @@ struct Account: Sendable {
     /// and an `excluded` one does not hold up the proof. Any peer may take this node's data.
     func counts(for need: Need) -> Bool {
         switch need {
-        case .coverage, .wholeRoster: standing.delivers
+        case .coverage, .syncedCoverage, .wholeRoster: standing.delivers
         case .comparison: isReplica && standing != .replaced
         case .visit: isReplica
         case .writes, .noRenewals, .handOver: true
@@ -85,6 +87,7 @@ struct Account: Sendable {
     func meets(_ need: Need, provedSince: EngineInstant) -> Bool {
         switch need {
         case .coverage: stay?.coveredUntil.map { $0 >= provedSince } ?? false
+        case .syncedCoverage: syncedUntil.map { $0 >= provedSince } ?? false
         case .wholeRoster(let mayBeSaved): comparison.map { $0.namesAll && (mayBeSaved || $0.until > .zero) } ?? false
         case .comparison(let since): comparison.map { $0.until >= since } ?? false
         case .writes(let time): comparison?.wallMilliseconds ?? .min >= time

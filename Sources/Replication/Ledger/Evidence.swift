@@ -6,6 +6,8 @@ enum Evidence: Sendable {
     case vouched(until: EngineInstant)
     /// An equal root or a complete reconciliation has shown that all which the peer had at this time is here.
     case coverage(until: EngineInstant)
+    /// The same, and the peer was synced.
+    case syncedCoverage(until: EngineInstant)
     case comparison(PeerComparison)
     /// Whether the peer is not synced, and knows of a node that it does not reach.
     case missesNodes(Bool)
@@ -22,6 +24,8 @@ enum Evidence: Sendable {
 enum Need: Sendable {
     /// Coverage since the proof was last void. Only a peer has coverage.
     case coverage
+    /// The same while it was synced. This outlasts its stay.
+    case syncedCoverage
     /// A comparison after which this node's roster has every node that the replica waited for. `mayBeSaved`: one of an
     /// earlier process will do.
     case wholeRoster(mayBeSaved: Bool)

@@ -8,11 +8,14 @@ internal import Transport
 ///     ledger.misses(.absentReplica)                     // Whether a replica is away.
 struct Ledger: Sendable {
     /// The stored roster and the members that it lacks so far, without this node. Write concern counts this list too.
+    /// At a separate site it has only that site and the hub.
     private struct List: Sendable {
         var replicas: [Roster.Replica] = []
         var ids: [NodeID] = []
         var absent: [Roster.Replica] = []
         var sum: UInt64 = 0
+        /// This node is at a separate site, and knows no replica with the name of its hub.
+        var lacksHub: Bool = false
     }
 
     /// For each kind of evidence, the instant before which it proves nothing.
@@ -74,11 +77,11 @@ struct Ledger: Sendable {
         func isMissed(_ kind: Missing, if condition: @autoclosure () -> Bool) -> Bool {
             kinds.contains(kind) && condition()
         }
-        let mayLackReplicas: Bool = !isProved && surroundings.mayLackReplicas
+        let mayLackReplicas: Bool = !isProved && (surroundings.mayLackReplicas || list.lacksHub)
         return isMissed(.absentReplica, if: !list.absent.isEmpty)
             || isMissed(.nonPeerReplica, if: list.ids.contains { accounts[$0]?.standing != .peer })
             || isMissed(.unknownReplica, if: mayLackReplicas && configuration.uses(.knownCluster))
-            || isMissed(.unmetSeed, if: surroundings.seeds != .met)
+            || isMissed(.unmetSeed, if: surroundings.seeds != .met || !isProved && list.lacksHub)
             || isMissed(.expectedPeer, if: surroundings.isAsking)
             || isMissed(.uncoveredPeer, if: accounts.values.contains { $0.standing == .peer && !meets($0, .coverage) })
             || isMissed(.nodeOfPeer, if: !configuration.isBootstrap && accounts.keys.contains(where: missesNodes))
@@ -154,10 +157,19 @@ struct Ledger: Sendable {
     /// Call this when the roster, the members or the peers have changed.
     mutating func relist(under roster: Roster, _ table: PeerTable, at now: EngineInstant) {
         members.noteStored(roster)
-        let replicas: [Roster.Replica] = members.complete(roster).replicas.filter { $0.nodeID != members.id }
+        let replicas: [Roster.Replica] = members.complete(roster).replicas.filter {
+            $0.nodeID != members.id && (table.star.replicates(with: $0) || table.has($0.nodeID))
+        }
+        let hub: NodeID? = table.star.isSeparate ? table.star.hub?.nodeID : nil
+        let newHub: NodeID? = hub.flatMap { accounts[$0]?.stay == nil ? $0 : nil }
         setList(replicas, peers: table.peers.map(\.nodeID), hasVisits: !table.isLarge, at: now) { [members] in
             if $0.isNameless { return .excluded }
             return members.isRunning($0.name, table) ? .replaced : .absent
+        }
+        if table.star.isSeparate, !table.star.showsViews {
+            list.lacksHub = !replicas.contains { $0.name == table.star.own?.hub }
+            // Only a heartbeat of the hub tells that it has the shared rows of the other sites.
+            if let newHub { note(.missesNodes(true), from: newHub) }
         }
         guard !configuration.uses(.comparedUntil) else { return }
         for replica in list.absent { accounts[replica.nodeID]?.comparison = nil }
@@ -230,11 +242,13 @@ struct Ledger: Sendable {
     mutating func handle(_ end: ReconciliationEnd, _ store: StoreState, at now: EngineInstant) {
         guard let outcome = end.outcome else { return }
         if outcome.isComplete { note(.coverage(until: end.began), from: end.peer) }
+        if outcome.isComplete, outcome.isPeerSynced { note(.syncedCoverage(until: end.began), from: end.peer) }
         guard let led = end.led else { return }
         if !outcome.isWhole { notePassedOver(at: now) }
         if outcome.isHandedOver {
             unshared.noteCompared(asOf: end.began, at: now)
-            let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster
+            let hasAllRows: Bool = led.baseline.view == nil || !configuration.uses(.wholeHeir)
+            let mayInherit: Bool = outcome.isPeerSynced && outcome.hasPeerRoster && hasAllRows
             note(.handOver(since: end.began, edits: led.baseline.edits, mayInherit: mayInherit), from: end.peer)
         }
         if outcome.hasPeerRoster { note(.roster(since: end.began), from: end.peer) }

@@ -27,7 +27,9 @@ struct Members: Sendable {
     /// The stored roster with the members that it lacks.
     func complete(_ roster: Roster) -> Roster {
         var roster: Roster = roster
-        for member in others + unstored where !roster.knows(member.nodeID) { roster.admit(member) }
+        for member in others + unstored {
+            if roster.knows(member.nodeID) { roster.noteSite(of: member) } else { roster.admit(member) }
+        }
         return roster
     }
 
@@ -53,7 +55,7 @@ struct Members: Sendable {
         var known: Roster = complete(roster)
         // A new node serves before the stored roster names it.
         if let local, !known.knows(local.nodeID) { known.admit(local) }
-        let running: [Roster.Replica] = others.filter { table.has($0.nodeID) }
+        let running: [Roster.Replica] = others.filter { other in table.members.contains { $0.nodeID == other.nodeID } }
         return Result { () throws(EvictionRefusal) in
             try known.evicting(name, isForced: isForced, on: id, running: running, isProven: isProved)
         }

@@ -25,12 +25,14 @@ package struct HandOver: Hashable, Sendable {
 
     var deadline: EngineInstant { began + Self.limit }
 
+    var need: Need { .handOver(since: began, editsUpTo: began, mayInherit: false) }
+
     /// The result; `nil`: there is none yet. Reconciliations from before the hand-over may lack the last writes, and do
     /// not count.
     func end(_ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) -> End? {
         // Other programs may write on, and a reconciliation may lack what the store has taken over since its beginning.
         let isShared: Bool = ledger.unshared.isComplete && ledger.unshared.count == 0
-        if isShared, ledger.hasAny(.handOver(since: began, editsUpTo: began, mayInherit: false)) { return .safe }
+        if isShared, ledger.hasHolders(need, table) { return .safe }
         if table.isEmpty { return ledger.replicas.isEmpty ? .alone : .unsure }
         return now < deadline ? nil : .unsure
     }

@@ -320,7 +320,7 @@ struct Lifecycle: Sendable {
     mutating func reviewAdmission(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) {
         precondition(!isStopping, "a stopping node reviews its admission")
         guard admission.past != .member, isSynced(table) else { return }
-        guard !ledger.misses(.unreached), table.votes(on: store.gc.shortDigest, at: now).isUnanimous else { return }
+        guard !ledger.misses(.unreached), table.votes(on: store.gc, at: now).isUnanimous else { return }
         admission.noteAgreement(at: now)
     }
 
@@ -359,7 +359,7 @@ struct Lifecycle: Sendable {
         guard admission.isOut, !outcome.isBehind else { return false }
         guard departure.retirement == nil, !ledger.surroundings.hasLostName else { return false }
         // An unproven eviction stays in the roster as long as a peer may have a doubtful watermark.
-        return admission.isShutOut || table.votes(on: store.gc.shortDigest, at: now).isUnanimous
+        return admission.isShutOut || table.votes(on: store.gc, at: now).isUnanimous
     }
 
     /// Whether this node is in the roster, and has the rows of all replicas.

@@ -53,7 +53,8 @@ extension PeerTable {
         guard !report.isBlank else { return true }
         // With a start limit, an open peer may still be in its first reconciliation.
         let isStarting: Bool = !report.isSynced && (!report.isReady || configuration.startLimit != nil)
-        let isFarBehind: Bool = report.isHeard && report.rowCount < max(store.summary.count, 1_024) - 1_024
+        let ownCount: UInt64 = store.summary(in: view(of: node)).count
+        let isFarBehind: Bool = report.isHeard && report.rowCount < max(ownCount, 1_024) - 1_024
         guard isStarting, isFarBehind else { return false }
         return ledger[node]?.stay.map { now - $0.since < configuration.syncTimeout * 10 } ?? false
     }
@@ -71,26 +72,34 @@ extension PeerTable {
         return peers.shuffled(using: &generator).sorted { rank($0) < rank($1) }
     }
 
-    /// How many peers have this `GCState.shortDigest`. In a large cluster only recent heartbeats count, and distant peers send none.
-    func votes(on gcDigest: UInt32?, at now: EngineInstant) -> Votes {
-        let near: [PeerReport] = peers.filter { !star.isDistant($0.nodeID) }.map { self[report: $0.nodeID] }
-        let voters: [PeerReport] = near.filter { report in
-            let isRecent: Bool = report.isHeard && report.silence(at: now) <= configuration.headsInterval
-            return !report.isBlank && (!isEpidemic || isRecent)
-        }
-        return Votes(agreeing: voters.count { $0.gcDigest == gcDigest }, count: voters.count)
+    /// How many peers have this node's watermark and roster.
+    func votes(on state: GCState, at now: EngineInstant) -> Votes {
+        votes(at: now) { state.shortDigest(for: star.view(of: $0)) }
     }
 
     /// The same for the digest in this peer's heartbeats.
     func votes(onDigestOf node: NodeID, at now: EngineInstant) -> Votes {
-        votes(on: self[report: node].isHeard ? self[report: node].gcDigest : nil, at: now)
+        let report: PeerReport = self[report: node]
+        return votes(at: now) { _ in report.isHeard ? report.gcDigest : nil }
+    }
+
+    /// In a large cluster only recent heartbeats count, and distant peers send none.
+    private func votes(at now: EngineInstant, on gcDigest: (ReplicationPeer) -> UInt32?) -> Votes {
+        let voters: [ReplicationPeer] = peers.filter { peer in
+            let report: PeerReport = self[report: peer.nodeID]
+            let isRecent: Bool = report.isHeard && report.silence(at: now) <= configuration.headsInterval
+            return !star.isDistant(peer.nodeID) && !report.isBlank && (!isEpidemic || isRecent)
+        }
+        return Votes(agreeing: voters.count { self[report: $0.nodeID].gcDigest == gcDigest($0) }, count: voters.count)
     }
 
     /// The open peers whose last heartbeat has shown this node's rows, watermark and roster.
     func equals(of store: StoreState) -> [NodeID] {
         peers.map(\.nodeID).filter { node in
             let report: PeerReport = self[report: node]
-            let isEqual: Bool = report.summary == store.summary && report.gcDigest == store.gc.shortDigest
+            let view: SiteID? = view(of: node)
+            let isEqual: Bool =
+                report.summary == store.summary(in: view) && report.gcDigest == store.gc.shortDigest(for: view)
             return report.isReady && isEqual
         }
     }

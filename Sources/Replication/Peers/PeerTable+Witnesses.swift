@@ -14,15 +14,22 @@ extension PeerTable {
     var freshness: Duration { idleInterval.map { $0 * 2 } ?? .seconds(2) }
 
     /// The lower half of the exclusive or of the ids of this node and all of its peers.
-    var membersSum: UInt32 { UInt32(truncatingIfNeeded: peers.reduce(id.rawValue) { $0 ^ $1.nodeID.rawValue }) }
+    var membersSum: UInt32 { membersSum(of: peers) }
+
+    /// The same for some of the peers.
+    func membersSum(of peers: [ReplicationPeer]) -> UInt32 {
+        UInt32(truncatingIfNeeded: peers.reduce(id.rawValue) { $0 ^ $1.nodeID.rawValue })
+    }
 
     /// Whether this node is a witness, provided that it is synced.
     func hearsAll(_ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant) -> Bool {
-        !isLarge && unheard(ledger, streams, at: now).isEmpty
+        !isLarge && unheard(among: peers, ledger, streams, at: now).isEmpty
     }
 
     /// The peers that this node cannot vouch for, sorted.
-    func unheard(_ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant) -> [NodeID] {
+    func unheard(among peers: [ReplicationPeer], _ ledger: Ledger, _ streams: FollowedStreams, at now: EngineInstant)
+        -> [NodeID]
+    {
         let idleInterval: Duration? = idleInterval
         let freshness: Duration = freshness
         // A peer with the profile `lan` relies on its own bound.

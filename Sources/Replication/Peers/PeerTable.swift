@@ -45,6 +45,8 @@ struct PeerTable: Sendable {
     let id: NodeID
     /// Sorted by node id, each id once.
     private(set) var peers: [ReplicationPeer] = []
+    /// The peers, and the running members of other separate sites. Sorted likewise.
+    private(set) var members: [ReplicationPeer] = []
     var versions = PeerVersions()
     private(set) var star: Star
     private var states: [NodeID: State] = [:]
@@ -66,7 +68,7 @@ struct PeerTable: Sendable {
     /// Whether a broadcast goes to only some of the peers, and work with each of them is expensive.
     var isLarge: Bool { count > ClusterSize.maxDirectPeers }
     /// Whether this node depends on such broadcasts. Silence of one peer then says nothing.
-    var isEpidemic: Bool { isLarge && !star.isHub && !star.isAttached }
+    var isEpidemic: Bool { isLarge && !star.isHub && !star.isAttached && !star.isSeparate }
     /// Whether each new peer causes an extra heartbeat. That heartbeat goes to all peers, so a node on its way into a large
     /// cluster would send hundreds.
     var greetsPeers: Bool { !isLarge && !contact.isInRush }
@@ -108,7 +110,8 @@ struct PeerTable: Sendable {
                 originals.append(peer)
             }
         }
-        (peers, change.leftOut) = versions.admit(originals)
+        (members, change.leftOut) = versions.admit(originals, star)
+        peers = members.filter(star.replicates(with:))
         contact.since = peers.isEmpty ? nil : contact.since ?? now
         contact.isInRush = isInRush
         if contact.heardAt == .zero, !newPeers.isEmpty { contact.heardAt = now }
@@ -122,7 +125,7 @@ struct PeerTable: Sendable {
         }
         for node in change.newcomers { update(node) { $0.report.began(at: now) } }
         if !change.gone.isEmpty { countObstructed() }
-        star.arrange(peers)
+        star.arrange(members)
         forgetDistant()
         return change
     }
@@ -132,7 +135,7 @@ struct PeerTable: Sendable {
         let usual: Duration = max(.seconds(5), (idleInterval ?? .zero) * 3)
         let patience: Duration = configuration.uses(.hubFallback) ? usual : .seconds(86_400)
         let wasAttached: Bool = star.isAttached
-        star.review(mayAttach: mayAttach, patience: patience, peers, at: now)
+        star.review(mayAttach: mayAttach, patience: patience, members, at: now)
         if !wasAttached { forgetDistant() }
     }
 

@@ -12,10 +12,13 @@ struct PeerVersions: Sendable {
     var outdated: [NodeID] { leftOut.filter { $0.compatibility == .outdated }.map(\.nodeID) }
 
     /// Returns the members that become peers, and the others that were not noted before.
-    mutating func admit(_ members: [ReplicationPeer]) -> (peers: [ReplicationPeer], newlyLeftOut: [ReplicationPeer]) {
+    mutating func admit(_ members: [ReplicationPeer], _ star: Star)
+        -> (peers: [ReplicationPeer], newlyLeftOut: [ReplicationPeer])
+    {
+        func fits(_ member: ReplicationPeer) -> Bool { member.compatibility == .compatible && star.admits(member) }
         let known: Set<NodeID> = Set(leftOut.map(\.nodeID))
-        leftOut = members.filter { $0.compatibility != .compatible }
-        return (members.filter { $0.compatibility == .compatible }, leftOut.filter { !known.contains($0.nodeID) })
+        leftOut = members.filter { !fits($0) }
+        return (members.filter(fits), leftOut.filter { !known.contains($0.nodeID) })
     }
 
     /// A message of an unknown version has come; `true`: the first one of that version.

@@ -76,7 +76,7 @@ package struct ReconciliationDonor: Reconciliation {
     package mutating func received(_ message: ReconciliationMessage) throws(ReconciliationError) -> ReconciliationTurn {
         switch (state, message) {
         case (.waiting, .open(let open)):
-            guard !open.terms.isOutdated else { return refuse(.otherVersion) }
+            guard !open.terms.isOutdated || open.site != nil else { return refuse(.otherVersion) }
             guard open.node != node else { return refuse(.sameNode) }
             guard open.terms.donor ?? node == node else { return refuse(.busy) }
             state = .summing(open)

@@ -205,7 +205,8 @@ package struct ReconciliationInitiator: Reconciliation {
         let (terms, messages) = gc.open(top)
         let open = ReconciliationMessage.Open(
             node: node, cluster: top.cluster,
-            summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey)
+            summary: top.summary, topSums: isEmpty ? [] : top.sums, terms: terms, resumeKey: resumeKey,
+            site: gc.plan.site)
         return ReconciliationTurn(sending: (messages + [.open(open)]).map { $0.encoded() }, then: .receive)
     }
 

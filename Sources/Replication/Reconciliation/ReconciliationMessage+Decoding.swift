@@ -105,7 +105,7 @@ extension ReconciliationMessage {
             return .foreignOpen(lowest...highest)
         }
         let node = NodeID(try reader.integer())
-        _ = try reader.integer(UInt64.self)
+        let site = SiteID(rawValue: try reader.integer())
         let cluster = try ClusterIdentity(from: &reader)
         let root = try reader.integer(UInt128.self)
         let count = try reader.integer(UInt64.self)
@@ -113,7 +113,7 @@ extension ReconciliationMessage {
         var open = Open(
             highestVersion: highest, node: node, cluster: cluster, summary: TreeSummary(root: root, count: count),
             topSums: sums,
-            terms: try ReconciliationTerms(from: &reader))
+            terms: try ReconciliationTerms(from: &reader), site: site)
         if lowest >= resumeVersion {
             guard let kind = RowKey.Kind(rawValue: try reader.integer()),
                 let text = ByteString(utf8: try reader.slice(reader.remaining))

@@ -4,7 +4,7 @@ package import Transport
 /// Messages of a reconciliation: the exchange in which two replicas find and repair their differences. Integers are
 /// big-endian. Each message begins with the version u8 and the kind u8:
 ///
-///     open      1, its version again u8, highest version u8, node u64, unused u64, cluster (33
+///     open      1, its version again u8, highest version u8, node u64, site u64 or 0, cluster (33
 ///               bytes, see `ClusterIdentity`), root u128, count u64, 256 x u64 sums if count > 0, `ReconciliationTerms`
 ///     sums      2, then per differing top: top u8, 256 x u64
 ///     digests   3, then per bucket: bucket u16, count u32, count x (key hash u64, row hash u64). With bit 31 of count
@@ -88,6 +88,8 @@ package enum ReconciliationMessage: Hashable, Sendable {
         package var terms = ReconciliationTerms(ReconciliationPlan(), digest: 0, isRejoining: false)
         /// See `TopSums.resumeKey` and `ReconciliationPlan.backfillKey`.
         package var resumeKey: RowKey?
+        /// Among separate sites, the site of the side that is not the hub. Both compare its rows and the shared ones.
+        package var site: SiteID?
     }
 
     /// The donor's last message.
@@ -263,7 +265,7 @@ package enum ReconciliationMessage: Hashable, Sendable {
     private static func encode(_ open: Open) -> [UInt8] {
         var bytes = openHeader(open.resumeKey == nil ? 2 : resumeVersion, open.highestVersion)
         bytes.append(bigEndian: open.node.rawValue)
-        bytes.append(bigEndian: UInt64(0))
+        bytes.append(bigEndian: open.site?.rawValue ?? 0)
         open.cluster.append(to: &bytes)
         bytes.append(bigEndian: open.summary.root)
         bytes.append(bigEndian: open.summary.count)

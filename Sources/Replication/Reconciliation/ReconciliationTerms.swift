@@ -21,6 +21,8 @@ package struct ReconciliationPlan: Hashable, Sendable {
     let mayResume: Bool
     /// The rows after this key are fetched in key order before the comparison: see `Backfill`.
     var backfillKey: RowKey?
+    /// See `ReconciliationMessage.Open.site`.
+    package var site: SiteID?
     /// See `ReconciliationTerms.asksForEdits`.
     let asksForEdits: Bool
 
@@ -53,6 +55,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
     /// The donor is to take over its waiting edits first, or else to tell their lag.
     package let asksForEdits: Bool
     /// The initiator runs a release before 0.8.0. Some of those speak this wire version, and yet lack rules of this one.
+    /// One with separate sites says so too, since 0.8.0 would otherwise answer it.
     var isOutdated: Bool = false
     let donor: NodeID?
 
@@ -61,6 +64,7 @@ package struct ReconciliationTerms: Hashable, Sendable {
         self.digest = digest
         self.isRejoining = isRejoining
         asksForEdits = plan.asksForEdits
+        isOutdated = plan.site != nil
         step =
             switch plan.purpose {
             case .repair: .repair

@@ -11,6 +11,8 @@ struct ActiveReconciliation: Sendable {
         var edits: EditBarrier
         /// This node's head; `nil`: the peer has gone or moved since, so its confirmation has lapsed.
         var ownHead: UInt64?
+        /// See `Star.view`.
+        var view: SiteID?
         /// The reconciliation asks for the peer's edits, and so gives a `PeerComparison`.
         var isComparison: Bool = false
         /// It offers the peer the writes of all other replicas up to this wall time.
@@ -24,6 +26,8 @@ struct ActiveReconciliation: Sendable {
     var heads: [ReplicationMessage.StreamHead] = []
     /// The peer's watermark lacks a round that this node has: it comes from another history.
     var hasForked: Bool = false
+    /// This node knows all rounds of the peer's watermark, and lacks it only for the rows of a site.
+    var hasKnownRounds: Bool = false
     /// What the peer's wall clock showed at the engines' zero, at least.
     var donorEpoch: Int64?
 

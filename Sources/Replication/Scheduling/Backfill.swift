@@ -40,7 +40,8 @@ struct Backfill: Sendable {
     private let minRowCount: UInt64
     private var progress: Progress?
     /// The rows of the last donor. They may include many that this node refuses, which must not begin a backfill each time.
-    private var fetchedCount: UInt64 = 0
+    /// A hub counts them for each view.
+    private var fetchedCounts: [SiteID?: UInt64] = [:]
     /// Whether the store may have dropped indexes, and waits for the last batch to build them.
     private var defersIndexes: Bool = false
 
@@ -65,20 +66,24 @@ struct Backfill: Sendable {
     /// Whether a reconciliation with this peer would begin a backfill, or go on with it.
     ///
     /// A node that has had the peer's data since they met is not returning. It lags behind an import, whose rows are under way.
-    func isDue(with report: PeerReport, _ account: Account?, _ store: StoreState, _ lifecycle: Lifecycle) -> Bool {
+    func isDue(
+        with report: PeerReport, in view: SiteID? = nil, _ account: Account?, _ store: StoreState,
+        _ lifecycle: Lifecycle
+    ) -> Bool {
         guard donor == nil, report.isReady, !lifecycle.isBlank, !lifecycle.isStopping else { return false }
-        guard !hasBegun else { return isAhead(report.rowCount, of: store.summary.count) }
-        let heldCount: UInt64 = max(store.summary.count, fetchedCount)
+        let ownCount: UInt64 = store.summary(in: view).count
+        guard !hasBegun else { return isAhead(report.rowCount, of: ownCount) }
+        let heldCount: UInt64 = max(ownCount, fetchedCounts[view] ?? 0)
         let lacksThird: Bool = isAhead(report.rowCount, of: heldCount) && report.rowCount - heldCount >= heldCount / 2
         return lacksThird && account?.stay?.coveredUntil == nil
     }
 
     /// A reconciliation has begun for which `isDue` holds.
-    mutating func begin(with node: NodeID, _ report: PeerReport) {
+    mutating func begin(with node: NodeID, in view: SiteID? = nil, _ report: PeerReport) {
         precondition(donor == nil, "a backfill from \(node) begins beside another one")
         progress = progress ?? Progress()
         progress?.donor = node
-        fetchedCount = max(fetchedCount, report.rowCount)
+        fetchedCounts[view] = max(fetchedCounts[view] ?? 0, report.rowCount)
     }
 
     /// These rows are about to be stored. The `LeadingRow` comes out of its turn.
@@ -100,7 +105,9 @@ struct Backfill: Sendable {
         if let donor, table.has(donor) { return false }
         let mayResume: Bool =
             progress.map { $0.missCount <= Self.maxMissCountWithoutIndexes } == true
-            && table.peers.contains { isAhead(table[report: $0.nodeID].rowCount, of: store.summary.count) }
+            && table.peers.contains {
+                isAhead(table[report: $0.nodeID].rowCount, of: store.summary(in: table.star.view(of: $0)).count)
+            }
         defersIndexes = mayResume
         return !mayResume
     }

@@ -162,8 +162,11 @@ struct ReconciliationScheduler: Sendable {
         if wall > 0 { active[node]?.donorEpoch = wall - now.wholeMilliseconds }
     }
 
-    /// See `ActiveReconciliation.hasForked`.
-    mutating func noteFork(of node: NodeID) { active[node]?.hasForked = true }
+    /// The donor has told its watermark.
+    mutating func noteWatermark(_ watermark: Watermark, of node: NodeID, own: Watermark) {
+        if !watermark.includesRounds(of: own) { active[node]?.hasForked = true }
+        active[node]?.hasKnownRounds = own.includesRounds(of: watermark)
+    }
 
     /// A reconciliation with a peer that has gone ends by itself, and counts until then.
     mutating func handle(_ change: PeerTable.Change) {

@@ -10,11 +10,8 @@ struct Forwarding: Sendable {
         let at: EngineInstant
     }
 
-    /// The root of a spoke is that of the last batch, or of the one before on a slow link.
-    private static let maxRoots: Int = 4
-
     /// On the hub.
-    var outbox = HubOutbox()
+    var feeds: [HubFeed] = []
     /// The heartbeat that has ended a batch. Its root can be equal only after the batch's merge, so it waits for that.
     var waiting: Arrived?
     /// When a heartbeat of this node last had the hub's root.
@@ -24,20 +21,58 @@ struct Forwarding: Sendable {
     private var hubRoot: TreeSummary?
     /// The other sites have been sent this node's stream up to this number, by the hub or directly.
     private var sentHead: UInt64 = 0
-    /// The roots in this node's latest heartbeats.
-    private var roots: [TreeSummary] = []
+    /// The roots that this node has told, unless it is the hub of separate sites.
+    private var roots = ToldRoots()
+
+    // MARK: Feeds
+
+    /// When to look at the outboxes again.
+    var nextBatch: EngineInstant? { feeds.lazy.map(\.outbox.due).min() }
+
+    /// Call this when the spokes may have changed. `ownHead`: the last number of this node's stream.
+    mutating func arrangeFeeds(_ star: Star, ownHead: UInt64) {
+        let old: [HubFeed] = feeds
+        feeds = Dictionary(grouping: star.spokes, by: star.view(of:)).map { view, spokes in
+            var feed: HubFeed = old.first { $0.view == view } ?? HubFeed(view: view, spokes: [], head: ownHead)
+            feed.spokes = spokes
+            return feed
+        }
+        feeds.sort { $0.spokes[0].nodeID < $1.spokes[0].nodeID }
+    }
+
+    /// A change has been stored. It goes out with the next batch of each feed that it concerns.
+    mutating func append(_ forms: ChangesForms, of origin: NodeID, _ table: PeerTable, at now: EngineInstant) {
+        let changes: SiteChanges? = table.star.showsViews ? SiteChanges(forms) : nil
+        let interval: Duration = table.batchInterval
+        for index in feeds.indices {
+            guard let part = changes.map({ $0[table.streamView(feeds[index].view)] }) ?? forms else { continue }
+            feeds[index].outbox.append(HubOutbox.Entry(origin: origin, forms: part), interval: interval, at: now)
+        }
+    }
+
+    /// See `HubOutbox.hasten`.
+    mutating func hastenBatches(at now: EngineInstant, where isUrgent: (HubFeed) -> Bool = { _ in true }) {
+        for index in feeds.indices where isUrgent(feeds[index]) { feeds[index].outbox.hasten(at: now) }
+    }
+
+    /// The hub's stream has a deliberate gap at this number, which concerns all sites.
+    mutating func noteGap(at head: UInt64) { for index in feeds.indices { feeds[index].head = head } }
 
     // MARK: Roots
 
-    mutating func noteTold(_ root: TreeSummary) {
-        if roots.last != root { roots = roots.suffix(Self.maxRoots - 1) + [root] }
+    mutating func noteTold(_ root: TreeSummary) { roots.note(root) }
+
+    /// See `ToldRoots.contains`.
+    func hasHad(_ root: TreeSummary, like peer: ReplicationPeer, _ star: Star) -> Bool {
+        guard star.showsViews else { return peer.place?.role == .attached && roots.contains(root) }
+        return feeds.first { $0.view == star.view(of: peer) }?.roots.contains(root) == true
     }
 
-    /// Whether this node has had the root lately. It then has all data of a peer with that root, since a store only gains.
-    func hasHad(_ root: TreeSummary) -> Bool { roots.contains(root) }
-
     /// Rows may have left the store.
-    mutating func forgetRoots() { roots = [] }
+    mutating func forgetRoots() {
+        roots = ToldRoots()
+        for index in feeds.indices { feeds[index].roots = ToldRoots() }
+    }
 
     // MARK: Lost batches
 

@@ -1,3 +1,4 @@
+package import ACSReplicatedData
 package import Transport
 
 /// Which peers this node talks to in a cluster with a hub, and how. See DESIGN.md, "A hub".
@@ -12,7 +13,7 @@ package struct Star: Sendable {
     private(set) var isComplete: Bool = false
     /// `nil` on the hub, and unless the star is complete.
     private(set) var hub: ReplicationPeer?
-    /// On the hub: the attached peers.
+    /// On the hub: the attached peers, or all of them among separate sites.
     private(set) var spokes: [ReplicationPeer] = []
     /// On an attached node: the attached peers of other sites. Their changes come through the hub.
     package private(set) var distant: Set<NodeID> = []
@@ -31,6 +32,48 @@ package struct Star: Sendable {
     package var isAttached: Bool { own?.role == .attached }
     /// Whether other nodes rely on this one.
     package var hasSpokes: Bool { !spokes.isEmpty }
+
+    // MARK: Separate sites
+
+    /// Whether each node replicates only with its own site and the hub.
+    var isSeparate: Bool { own?.isSeparate == true }
+
+    /// Whether this node is the hub of separate sites, which alone has peers that hold other rows.
+    var showsViews: Bool { isSeparate && own?.role == .hub }
+
+    /// Whether a member has settings that let it replicate in this node's cluster.
+    func admits(_ member: ReplicationPeer) -> Bool {
+        guard isSeparate else { return member.place?.isSeparate != true }
+        return member.place?.isSeparate == true && member.place?.hub == own?.hub
+    }
+
+    /// Whether this node replicates with such a member itself.
+    func replicates(with member: ReplicationPeer) -> Bool {
+        !isSeparate || showsViews || member.place?.role == .hub || own?.sharesSite(with: member.place) == true
+    }
+
+    /// The same for a replica, which may be absent.
+    func replicates(with replica: Roster.Replica) -> Bool {
+        !isSeparate || showsViews || replica.name == own?.hub || replica.site == own?.siteID
+    }
+
+    /// The site to whose rows this node limits all that the peer sees, beside the shared ones; `nil`: it sees all.
+    func view(of peer: ReplicationPeer) -> SiteID? { showsViews ? peer.place?.heldSite : nil }
+
+    /// The site that a reconciliation with this peer names: that of the side which is not the hub.
+    func site(ofReconciliationWith peer: ReplicationPeer) -> SiteID? {
+        isSeparate ? (showsViews ? peer.place ?? own : own)?.siteID : nil
+    }
+
+    /// Whether this node answers a reconciliation that names this site.
+    func serves(_ site: SiteID?) -> Bool {
+        isSeparate ? site != nil && (showsViews || site == own?.siteID) : site == nil
+    }
+
+    /// The view of such a reconciliation.
+    package func view(ofReconciliationAt site: SiteID?) -> SiteID? { showsViews && site != own?.siteID ? site : nil }
+
+    // MARK: Addressees
 
     func isDistant(_ node: NodeID) -> Bool { isAttached && distant.contains(node) }
 
@@ -55,7 +98,10 @@ package struct Star: Sendable {
         return isAttached ? addressees : hub.map { [$0.address] } ?? []
     }
 
-    /// Call this when the peers have changed.
+    // MARK: Changes
+
+    /// Call this when the peers have changed. `peers` includes the members of other separate sites, since membership needs
+    /// to know which of them the hub watches.
     mutating func arrange(_ peers: [ReplicationPeer]) {
         guard let place = own else { return }
         let areAllNamed: Bool = !peers.isEmpty && peers.allSatisfy { $0.place?.hub == place.hub }
@@ -69,7 +115,7 @@ package struct Star: Sendable {
         let hubs: [ReplicationPeer] = found.map { [$0] } ?? []
         let isLarge: Bool = peers.count > ClusterSize.maxDirectPeers
         let unreached: [ReplicationPeer] = isLarge ? peers.filter { $0.place?.role == .detached } : []
-        spokes = isHub ? attached : []
+        spokes = !isHub ? [] : isSeparate ? peers : attached
         if isAttached {
             distant = Set(attached.filter { !place.sharesSite(with: $0.place) }.map(\.nodeID))
             standby = Set((hubs + attached).map(\.address))

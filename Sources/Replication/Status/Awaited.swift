@@ -11,10 +11,15 @@ package enum Awaited: Hashable, Sendable {
     case nodesKnown(to: String)
 
     /// What the proof waits for, besides seeds, and the members that have to be upgraded.
-    static func all(_ ledger: Ledger, _ table: PeerTable) -> [Self] {
+    static func all(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable) -> [Self] {
         let members: Members = ledger.members
         let outdated: [String] = table.versions.outdated.compactMap(members.name(of:)).sorted()
-        guard !ledger.isProved else { return outdated.map(Awaited.replica) }
+        guard !ledger.isProved else {
+            return outdated.map(Awaited.replica)
+                + ledger.unfetchedReplicas(store, table).map {
+                    table.has($0.nodeID) ? .comparison(with: $0.name) : .replica($0.name)
+                }
+        }
         let uncovered: [NodeID] = ledger.lacking(.coverage)
         let provesInTurns: Bool = !ledger.misses(.unlisted)
         let open: [NodeID] =

@@ -22,6 +22,11 @@ struct ChangesSender: Sendable {
     ) -> [ReplicationEffect] {
         // A node that joins later begins with a reconciliation.
         guard !table.isEmpty else { return [] }
+        // A transport may give a broadcast to any member.
+        guard !table.star.isSeparate else {
+            stats.sentMessages += 1
+            return send(forms, to: table.peers.map(\.address), table)
+        }
         let addressees: [PeerAddress] = table.star.changesAddressees(isOwn: isOwn, skipping: skipping)
         let short: [[UInt8]]? = deltaPieces(of: forms, table)
         if let pieces = short ?? pieces(of: forms.whole, table) {
@@ -49,7 +54,7 @@ struct ChangesSender: Sendable {
     }
 
     /// Sends a hub's batch to the attached peers. Each is spared the changes of its own site, which it has got directly.
-    func forward(_ entries: [HubOutbox.Entry], _ table: PeerTable) -> [ReplicationEffect] {
+    func forward(_ entries: [HubOutbox.Entry], to spokes: [ReplicationPeer], _ table: PeerTable) -> [ReplicationEffect] {
         let messages: [(entry: HubOutbox.Entry, place: StarPlace?, pieces: [[UInt8]]?)] = entries.map { entry in
             let short: [[UInt8]]? = deltaPieces(of: entry.forms, table)
             return (entry, table[entry.origin]?.place, short ?? pieces(of: entry.forms.whole, table))
@@ -57,7 +62,7 @@ struct ChangesSender: Sendable {
         var effects: [ReplicationEffect] = []
         var pushes: [[PeerAddress]] = Array(repeating: [], count: messages.count)
         // Messages share packets if those for one peer follow each other.
-        for spoke in table.star.spokes {
+        for spoke in spokes {
             for (index, message) in messages.enumerated() {
                 guard message.entry.origin != spoke.nodeID, message.place?.sharesSite(with: spoke.place) != true else {
                     continue
@@ -77,7 +82,15 @@ struct ChangesSender: Sendable {
 
     /// Sends a whole message to one peer.
     func send(_ message: [UInt8], to peer: PeerAddress, _ table: PeerTable) -> [ReplicationEffect] {
-        pieces(of: message, table)?.map { .send($0, to: peer) } ?? [push(message, reachesEveryone: true, to: [peer])]
+        send(ChangesForms(whole: message), to: [peer], table)
+    }
+
+    /// Sends a message to each of these peers, in its shortest form.
+    func send(_ forms: ChangesForms, to peers: [PeerAddress], _ table: PeerTable) -> [ReplicationEffect] {
+        guard let pieces = deltaPieces(of: forms, table) ?? pieces(of: forms.whole, table) else {
+            return [push(forms.whole, reachesEveryone: true, to: peers)]
+        }
+        return peers.flatMap { peer in pieces.map { .send($0, to: peer) } }
     }
 
     /// In a large cluster each fragment would go to other peers, and few would get all.

@@ -70,6 +70,12 @@ struct FollowedStream: Hashable, Sendable {
         return (isNew, hasMoved)
     }
 
+    /// See `StreamWindow.skip`.
+    mutating func skip(_ numbers: ClosedRange<UInt64>) {
+        window.skip(numbers)
+        useCover()
+    }
+
     /// The origin says that `sequence` is the last number it has sent.
     mutating func noteEnd(_ sequence: UInt64) {
         window.noteEnd(sequence)

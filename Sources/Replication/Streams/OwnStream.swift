@@ -79,10 +79,16 @@ struct OwnStream: Sendable {
     }
 
     /// Sends the message of a probe, if it is kept and small.
-    func message(for probe: LossProbes.Probe) -> ReplicationEffect? {
+    func message(for probe: LossProbes.Probe, _ table: PeerTable) -> ReplicationEffect? {
         let sizes: ClosedRange<Int> = 1...min(LossProbes.maxMessageBytes, sender.maxMessageBytes)
         guard let message = recent[probe.head], sizes.contains(message.count) else { return nil }
-        return .send(message, to: probe.peer.address)
+        return part(of: message, for: probe.peer, table).map { .send($0, to: probe.peer.address) }
+    }
+
+    /// What a peer may get of a message; `nil`: nothing.
+    private func part(of message: [UInt8], for peer: ReplicationPeer, _ table: PeerTable) -> [UInt8]? {
+        guard let view = table.streamView(table.star.view(of: peer)) else { return message }
+        return SiteChanges(ChangesForms(whole: message))[view]?.whole
     }
 
     /// Sends a peer the messages that it asks for, always whole, as far as they are kept and the budget allows.
@@ -90,11 +96,15 @@ struct OwnStream: Sendable {
         _ pull: ReplicationMessage.Pull, from peer: PeerAddress, _ table: PeerTable, _ stats: inout ReplicationStats,
         at now: EngineInstant
     ) -> [ReplicationEffect] {
-        guard pull.stream == id, table.peers.contains(where: { $0.address == peer }) else { return [] }
+        guard pull.stream == id, let asker = table.peers.first(where: { $0.address == peer }) else { return [] }
         stats.receivedPulls += 1
         var effects: [ReplicationEffect] = []
         for sequence in pull.ranges.joined() {
-            guard let message = recent[sequence], !message.isEmpty else { continue }
+            guard let kept = recent[sequence], !kept.isEmpty else { continue }
+            guard let message = part(of: kept, for: asker, table) else {
+                effects.append(.skip(sequence...sequence, of: id, to: peer))
+                continue
+            }
             guard pullBudget.take(message.count, of: maxPullBytesPerSecond, at: now) else { break }
             stats.answeredPulls += 1
             effects += sender.send(message, to: peer, table)

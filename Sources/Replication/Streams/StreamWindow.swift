@@ -59,6 +59,16 @@ package struct StreamWindow: Hashable, Sendable {
         return true
     }
 
+    /// These numbers have nothing for this node. If many of them follow a gap, they become a part of it.
+    package mutating func skip(_ numbers: ClosedRange<UInt64>) {
+        noteEnd(numbers.upperBound)
+        if numbers.lowerBound - 1 <= head {
+            repaired(upTo: numbers.upperBound, lossCount: lossCount - 1)
+        } else if numbers.upperBound - numbers.lowerBound < UInt64(Self.maxPending - pending.count) {
+            pending.formUnion(numbers)
+        }
+    }
+
     /// The sender says that `sequence` is the last number it has sent.
     package mutating func noteEnd(_ sequence: UInt64) { end = max(end, sequence) }
 

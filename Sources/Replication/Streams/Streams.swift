@@ -68,13 +68,13 @@ struct Streams: Sendable {
             message = try .decode(whole[...])
             switch message {
             case .changes, .deltas: break
-            case .heartbeat, .pull, .question, .answer, .fragment: throw .malformed
+            case .heartbeat, .pull, .question, .answer, .fragment, .skip: throw .malformed
             }
         }
         let mustWait: Bool =
             switch message {
             case .deltas(let short): !isDiscarding && !deltas.has(short.changes)
-            case .changes, .heartbeat: deltas.isWaiting
+            case .changes, .heartbeat, .skip: deltas.isWaiting
             case .pull, .question, .answer, .fragment: false
             }
         guard mustWait else { return message }
@@ -99,6 +99,12 @@ struct Streams: Sendable {
         guard let arrival = followed.update(origin, { $0.insert(changes.sequence) }) else { return true }
         if arrival.hasMoved { followed.noteMoved(origin, isEpidemic: isEpidemic, at: now) }
         return arrival.isNew
+    }
+
+    /// Counts the numbers as arrived that have nothing for this node.
+    mutating func noteSkip(_ skip: ReplicationMessage.Skip) {
+        guard followed[skip.stream.origin]?.start == skip.stream.start else { return }
+        followed.update(skip.stream.origin) { $0.skip(skip.numbers) }
     }
 
     /// Adds the rows of a message to the next merge. `isOfBatch`: the hub has forwarded it. Any other message waits for nothing.

@@ -46,6 +46,18 @@ struct Confirmations: Sendable {
         for node in replicas { heads.append(confirmed[node] ?? 0) }
     }
 
+    /// A site that has confirmed the hub's last message for it has all that concerns it, up to the hub's own head.
+    mutating func extend(to ownHead: UInt64, _ feeds: [HubFeed], _ replicas: [NodeID]) {
+        var last: [NodeID: UInt64] = [:]
+        for feed in feeds { for spoke in feed.spokes { last[spoke.nodeID] = max(feed.head, 1) } }
+        for (index, node) in replicas.enumerated() where heads[index] >= last[node] ?? .max { heads[index] = ownHead }
+    }
+
+    /// No waiting write needs the word of the replicas at the other places in the list, so they are not asked again.
+    mutating func keepWaiting(for places: Set<Int>) {
+        for index in heads.indices where !places.contains(index) { heads[index] = .max }
+    }
+
     /// Asks all replicas but the distant ones anew when the last question is half used up.
     mutating func renewQuestion(_ own: ReplicationMessage.StreamHead, _ ledger: Ledger, _ table: PeerTable)
         -> [ReplicationEffect]?
@@ -59,7 +71,7 @@ struct Confirmations: Sendable {
     /// Repeats the last question to the replicas that have not confirmed `head`.
     func repeatQuestion(upTo head: UInt64, _ own: StreamID, _ ledger: Ledger, _ table: PeerTable) -> [ReplicationEffect]
     {
-        let late: [NodeID] = ledger.replicaIDs.filter { confirmed[$0] ?? 0 < head && !table.star.isDistant($0) }
+        let late: [NodeID] = zip(ledger.replicaIDs, heads).filter { $1 < head && !table.star.isDistant($0) }.map(\.0)
         return repeatQuestion(to: late, own, table)
     }
 

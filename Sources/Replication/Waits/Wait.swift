@@ -1,3 +1,5 @@
+package import ACSReplicatedData
+
 /// How many replicas must have a write on their disks before its answer, the writer among them.
 package enum WriteConcern: Hashable, Sendable {
     case count(Int)
@@ -17,8 +19,9 @@ package enum WriteConcern: Hashable, Sendable {
 package enum Wait: Hashable, Sendable {
     /// This node has the writes of the token.
     case token(SyncToken)
-    /// Enough replicas for each concern have this node's stream up to that number.
-    case replicas([WriteConcern], upTo: UInt64)
+    /// Enough replicas for each concern have this node's stream up to that number. The hub of separate sites counts the
+    /// holders for each site that the request has written, and all replicas for `nil`, which stands for shared rows.
+    case replicas([WriteConcern], upTo: UInt64, sites: Set<SiteID?> = [nil])
     /// This node has all that the reachable replicas have stored by now.
     case caughtUp
     /// The same without this node's own edits, for a caller that takes over those of one collection itself.

@@ -26,6 +26,8 @@ struct Waits: Sendable {
         /// The messages of this node to send again.
         var probes: [LossProbes.Probe] = []
         fileprivate var unconfirmed: UInt64 = 0
+        /// At the hub of separate sites: the places in the ledger's list of the replicas that hold a waiting write.
+        fileprivate var holders: Set<Int> = []
         fileprivate var wantsConfirmations: Bool = false
     }
 
@@ -104,13 +106,15 @@ struct Waits: Sendable {
 
     /// Ends the other waits that are over, and asks for confirmations.
     mutating func advance(
-        _ stored: StoredHeads, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, isSynced: Bool,
-        _ effects: inout [ReplicationEffect]
+        _ stored: StoredHeads, _ store: StoreState, _ ledger: Ledger, _ table: PeerTable, feeds: [HubFeed] = [],
+        isSynced: Bool, _ effects: inout [ReplicationEffect]
     ) -> Demand {
         let now: EngineInstant = stored.now
         let isRepetition: Bool = isRepetition(at: now)
         var demand = Demand(asks: isRepetition || nextAsk == nil)
         confirmations.list(ledger.replicaIDs)
+        if table.star.showsViews { confirmations.extend(to: stored.own.head, feeds, ledger.replicaIDs) }
+        let holders = Holders(ledger, table)
         var keptCount: Int = 0
         for index in entries.indices {
             let entry: Entry = entries[index]
@@ -120,8 +124,8 @@ struct Waits: Sendable {
                     endOfToken(token, entry, stored, table, &demand) {
                         ledger.isFormer($0, store, isSynced: isSynced)
                     }
-                case .replicas(let concerns, let head):
-                    endOfWrite(concerns, upTo: head, entry, ledger, table, now, &demand)
+                case .replicas(let concerns, let head, let sites):
+                    endOfWrite(concerns, upTo: head, of: sites, holders, entry, ledger, table, now, &demand)
                 case .caughtUp, .caughtUpWithPeers: endOfCatchUp(entry, store, ledger, table, at: now)
                 case .latest: preconditionFailure("a wait for the latest is in no round")
                 }
@@ -134,6 +138,7 @@ struct Waits: Sendable {
             }
         }
         entries.removeLast(entries.count - keptCount)
+        if table.star.showsViews { confirmations.keepWaiting(for: demand.holders) }
         if entries.isEmpty {
             nextAsk = nil
         } else if demand.asks {
@@ -182,16 +187,21 @@ struct Waits: Sendable {
     }
 
     private func endOfWrite(
-        _ concerns: [WriteConcern], upTo head: UInt64, _ entry: Entry, _ ledger: Ledger, _ table: PeerTable,
-        _ now: EngineInstant,
-        _ demand: inout Demand
+        _ concerns: [WriteConcern], upTo head: UInt64, of sites: Set<SiteID?>, _ holders: Holders, _ entry: Entry,
+        _ ledger: Ledger, _ table: PeerTable, _ now: EngineInstant, _ demand: inout Demand
     ) -> Wait.End? {
         let heads: [UInt64] = confirmations.heads
+        let knowsReplicas: Bool = !ledger.misses(.unknownReplica)
         // The head is 0 if the first request of a start changes nothing.
-        let confirmed: Int = configuration.uses(.confirmations) ? heads.count { $0 >= max(head, 1) } : heads.count
-        let count: Int = 1 + (entry.isGivenUp ? 0 : confirmed)
-        let replicaCount: Int? = ledger.misses(.unknownReplica) ? nil : heads.count + 1
-        let isMet: Bool = concerns.allSatisfy { $0.isMet(by: count, of: replicaCount) }
+        let needed: UInt64 = configuration.uses(.confirmations) ? max(head, 1) : 0
+        var (count, isMet): (Int, Bool) = (heads.count + 1, !sites.isEmpty)
+        for site in sites {
+            let holderCount: Int = 1 + heads.indices.count { holders.contains($0, for: site) }
+            let confirmed: Int = heads.indices.count { holders.contains($0, for: site) && heads[$0] >= needed }
+            let copyCount: Int = 1 + (entry.isGivenUp ? 0 : confirmed)
+            isMet = isMet && concerns.allSatisfy { $0.isMet(by: copyCount, of: knowsReplicas ? holderCount : nil) }
+            count = min(count, copyCount)
+        }
         let isOverdue: Bool = now - entry.began >= entry.wait.timeout || areCutShort(at: now)
         if isMet || isOverdue {
             // The next write will probably wait too.
@@ -200,7 +210,10 @@ struct Waits: Sendable {
         }
         demand.wantsConfirmations = true
         demand.unconfirmed = max(demand.unconfirmed, head)
-        if table.star.isAttached {
+        func isHolder(_ index: Int) -> Bool { sites.contains { holders.contains(index, for: $0) } }
+        if table.star.showsViews { demand.holders.formUnion(heads.indices.filter(isHolder)) }
+        if table.star.isAttached, !table.star.isSeparate {
+            let replicaCount: Int? = knowsReplicas ? heads.count + 1 : nil
             let nearCount: Int = 1 + table.count - table.star.distant.count
             let areNearEnough: Bool = concerns.allSatisfy { $0.isMet(by: nearCount, of: replicaCount) }
             if !areNearEnough || now - entry.began >= Self.streamPatience {
@@ -208,8 +221,8 @@ struct Waits: Sendable {
             }
         }
         guard isRepetition(at: now) else { return nil }
-        for (node, stored) in zip(ledger.replicaIDs, heads) where stored < head && demand.awaited[node] == nil {
-            demand.awaited[node] = entry.began
+        for (index, node) in ledger.replicaIDs.enumerated() where heads[index] < head && isHolder(index) {
+            if demand.awaited[node] == nil { demand.awaited[node] = entry.began }
         }
         return nil
     }

@@ -11,6 +11,7 @@ internal import Transport
 ///     answer     kind u8 5, the same layout
 ///     fragment   kind u8 6, see `Fragment`
 ///     deltas     kind u8 7, as changes, with a `RecordDelta` in place of some rows
+///     skip       kind u8 8, origin u64, start u64, first number u64, last number u64
 ///
 /// If a message has an unknown version, only the version is read.
 ///
@@ -28,6 +29,7 @@ package enum ReplicationMessage: Hashable, Sendable {
     case answer(Heads)
     case fragment(Fragment)
     case deltas(DeltaMessage)
+    case skip(Skip)
 
     /// Rows that clients have committed at the origin.
     package struct Changes: Hashable, Sendable {
@@ -104,9 +106,16 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var ranges: [ClosedRange<UInt64>]
     }
 
+    /// Numbers of a hub's stream that have nothing for the receiver's site.
+    package struct Skip: Hashable, Sendable {
+        package var stream: StreamID
+        /// From 1 on.
+        package var numbers: ClosedRange<UInt64>
+    }
+
     /// The second byte of each message.
     package enum Kind: UInt8, Hashable, Sendable {
-        case changes = 1, heartbeat, pull, question, answer, fragment, deltas
+        case changes = 1, heartbeat, pull, question, answer, fragment, deltas, skip
     }
 
     /// Why a message cannot be decoded.
@@ -153,6 +162,14 @@ package enum ReplicationMessage: Hashable, Sendable {
             bytes.append(bigEndian: range.lowerBound)
             bytes.append(UInt8(clamping: range.count))
         }
+        return bytes
+    }
+
+    /// The bytes of a skip.
+    package static func encode(_ skip: Skip) -> [UInt8] {
+        var bytes: [UInt8] = beginning(of: .skip, version: WireVersion.current)
+        StreamHead(stream: skip.stream, head: skip.numbers.lowerBound).append(to: &bytes)
+        bytes.append(bigEndian: skip.numbers.upperBound)
         return bytes
     }
 
@@ -215,7 +232,11 @@ package enum ReplicationMessage: Hashable, Sendable {
         case .question where version >= WireVersion.records: return .question(try readHeads(&reader))
         case .answer where version >= WireVersion.records: return .answer(try readHeads(&reader))
         case .fragment where version == Fragment.version: return .fragment(try Fragment(from: &reader))
-        case .heartbeat, .question, .answer, .fragment, .deltas, nil: throw Failure.unknownKind
+        case .skip where version == WireVersion.current:
+            let (first, last): (StreamHead, UInt64) = (try StreamHead(from: &reader), try reader.integer())
+            guard first.head > 0, first.head <= last, reader.isAtEnd else { throw Failure.malformed }
+            return .skip(Skip(stream: first.stream, numbers: first.head...last))
+        case .heartbeat, .question, .answer, .fragment, .deltas, .skip, nil: throw Failure.unknownKind
         }
     }
 
