@@ -50,6 +50,8 @@ package final class SteppedStore {
     package var readingCount: Int { opened.core.context.readingCount }
     /// See `Store.summary`.
     package var summary: TreeSummary { opened.rows.shared.read { index, _ in index.tree.summary } }
+    /// See `Store.ReplicaState.siteSummaries`.
+    package var siteSummaries: SiteSummaries { opened.rows.shared.read { index, _ in index.sites.summaries } }
     /// See `Store.cluster`.
     package var cluster: ClusterIdentity { opened.rows.shared.cluster }
     /// See `Store.gc`.

@@ -6,6 +6,8 @@ extension Store {
     package struct ReplicaState: Sendable {
         /// See `Store.summary`.
         package let summary: TreeSummary
+        /// The parts of `summary` that belong to sites.
+        package let siteSummaries: SiteSummaries
         /// See `Store.cluster`.
         package let cluster: ClusterIdentity
         /// See `Store.gc`.

@@ -177,7 +177,7 @@ package actor NodeDriver {
             time: time, clockMilliseconds: wall, summary: state.summary, cluster: state.cluster,
             gc: state.gc, tombstoneCount: state.tombstoneCount, rescuedCount: state.rescuedCount,
             damageCount: state.damageCount, nextExpiry: state.nextSweep, lifeExtension: state.lifeExtension,
-            openCommit: state.openCommit)
+            openCommit: state.openCommit, sites: state.siteSummaries)
     }
 
     /// Hands one input to the core, and awaits the merges that it asks for.

@@ -10,7 +10,7 @@ package struct Conflict: Hashable, Sendable {
     /// How long a node keeps the conflicts of a collection without history, or of one that it does not declare.
     package static let defaultLifeMilliseconds: Int64 = 7 * 86_400_000
 
-    private static let prefix: [UInt8] = Array("\(collection)/".utf8)
+    static let prefix: [UInt8] = Array("\(collection)/".utf8)
     private static let names: [ArraySlice<UInt8>] = [
         "record", "field", "lost", "kept", "time", "origin", "owner", "team",
     ].map {

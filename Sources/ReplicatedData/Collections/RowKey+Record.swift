@@ -5,14 +5,14 @@ extension RowKey {
     /// Longest id, in Unicode scalars.
     package static let maxIDLength = 200
 
-    /// The key of a record; `nil`: the name or the id is not valid.
+    /// The key of a shared record; `nil`: the name or the id is not valid.
     package init?(collection: String, id: String) {
         self.init(.record, ByteString(collection + "/" + id))
         // A slash in `collection` would move the rest of it into the id.
-        guard withParts({ $0.count == collection.utf8.count && Self.areValid($0, $1) }) else { return nil }
+        guard withParts({ $0.count == collection.utf8.count && Self.areValid($0, $1) }), site == nil else { return nil }
     }
 
-    /// The collection of a record.
+    /// The collection of a record. That of a site's record ends with `siteMark`.
     package var collection: String { withParts { name, _ in String(decoding: name, as: UTF8.self) } }
 
     /// The id of a record within its collection.
@@ -32,7 +32,7 @@ extension RowKey {
     package var isRecordKey: Bool { kind == .record && withParts(Self.areValid) }
 
     private static func areValid(_ name: UnsafeBufferPointer<UInt8>, _ id: UnsafeBufferPointer<UInt8>) -> Bool {
-        isCollectionName(name) && !id.isEmpty
+        (isCollectionName(name) || areOfSite(name, id)) && !id.isEmpty
             && (id.count <= maxIDLength || id.count(where: { $0 & 0xc0 != 0x80 }) <= maxIDLength)
     }
 
@@ -43,8 +43,15 @@ extension RowKey {
 
     /// Whether the bytes match `[A-Za-z][A-Za-z0-9_]*`, within the limit.
     package static func isFieldName(_ bytes: some Collection<UInt8>) -> Bool {
-        func isLetter(_ byte: UInt8) -> Bool { (byte | 0x20) &- UInt8(ascii: "a") < 26 }
-        return bytes.count <= maxNameBytes && bytes.first.map(isLetter) == true
-            && bytes.allSatisfy { isLetter($0) || $0 &- UInt8(ascii: "0") < 10 || $0 == UInt8(ascii: "_") }
+        bytes.count <= maxNameBytes && bytes.first.map(isLetter) == true && bytes.allSatisfy(isWordByte)
     }
+
+    /// Whether the byte is a letter, a digit or `_`.
+    @inline(__always)
+    static func isWordByte(_ byte: UInt8) -> Bool {
+        isLetter(byte) || byte &- UInt8(ascii: "0") < 10 || byte == UInt8(ascii: "_")
+    }
+
+    @inline(__always)
+    private static func isLetter(_ byte: UInt8) -> Bool { (byte | 0x20) &- UInt8(ascii: "a") < 26 }
 }

@@ -12,12 +12,16 @@ package struct RowHasher: Sendable {
 
     /// The digest of the row with this encoding.
     package func digest(of encoding: UnsafeRawBufferPointer, key: RowKey) -> RowDigest {
-        RowDigest(keyHash: keyHash(key), rowHash: sipHash.hash(encoding))
+        let site: SiteID? = key.site
+        return RowDigest(keyHash: keyHash(key, of: site), rowHash: sipHash.hash(encoding), site: site)
     }
 
     /// The part of the digest that depends on the key alone. The text of a record's key is hashed after the byte 0xFF,
     /// which UTF-8 does not have.
-    package func keyHash(_ key: RowKey) -> UInt64 {
+    package func keyHash(_ key: RowKey) -> UInt64 { keyHash(key, of: key.site) }
+
+    /// A site chooses the top four bits. So its rows use a sixteenth of the buckets, and meet few rows of other sites.
+    private func keyHash(_ key: RowKey, of site: SiteID?) -> UInt64 {
         var string = key.text.string
         let hash: UInt128 = string.withUTF8 { text in
             guard key.kind == .record else { return sipHash.hash(UnsafeRawBufferPointer(text)) }
@@ -28,6 +32,7 @@ package struct RowHasher: Sendable {
                 return sipHash.hash(UnsafeRawBufferPointer(rebasing: bytes[..<(1 + text.count)]))
             }
         }
-        return UInt64(truncatingIfNeeded: hash)
+        guard let site else { return UInt64(truncatingIfNeeded: hash) }
+        return site.rawValue & (0xf << 60) | UInt64(truncatingIfNeeded: hash) >> 4
     }
 }

@@ -96,7 +96,8 @@ final class SharedIndex: @unchecked Sendable {
     var replicaState: Store.ReplicaState {
         lock.withLock {
             Store.ReplicaState(
-                summary: index.tree.summary, cluster: ownCluster, gc: replicaGC.state, tombstoneCount: tombstoneCount,
+                summary: index.tree.summary, siteSummaries: index.sites.summaries, cluster: ownCluster,
+                gc: replicaGC.state, tombstoneCount: tombstoneCount,
                 rescuedCount: rescued, damageCount: damage.last - damage.first,
                 nextSweep: earliestSweep, lifeExtension: lives.update { $0.lifeExtension },
                 openCommit: early.isOpen ? early.count : nil)

@@ -30,6 +30,7 @@ struct TreeIndex {
     }
 
     private(set) var tree = HashTree()
+    private(set) var sites = SiteTrees()
     private var lists = BucketArray(repeating: ReferenceList())
     private(set) var totals = Totals()
     /// Number of todos, without tombstones.
@@ -47,6 +48,7 @@ struct TreeIndex {
 
     mutating func insert(_ entry: Entry) {
         tree.insert(entry.digest)
+        sites.insert(entry.digest)
         lists[entry.digest.bucket].append(entry.reference)
         totals.add(entry)
         count(entry.reference, 1)
@@ -56,6 +58,7 @@ struct TreeIndex {
     mutating func remove(_ entry: Entry) {
         guard lists[entry.digest.bucket].remove(entry.reference) else { return }
         tree.remove(entry.digest)
+        sites.remove(entry.digest)
         totals.subtract(entry)
         count(entry.reference, -1)
     }
@@ -67,6 +70,8 @@ struct TreeIndex {
             // An update leaves the list of the bucket as it is.
             tree.insert(new.digest)
             tree.remove(old.digest)
+            sites.insert(new.digest)
+            sites.remove(old.digest)
             totals.add(new)
             totals.subtract(old)
         } else {
@@ -100,5 +105,13 @@ struct TreeIndex {
         recordCount += records
         totals.hashes &+= sum
         totals.places &+= places
+    }
+
+    /// Takes the saved sums of a site's rows. Its buckets have these rows already.
+    mutating func restore(site: SiteID, rowCount: Int, sums: [(bucket: UInt16, sum: UInt128)]) {
+        // Only the whole site has a count.
+        for (index, saved) in sums.enumerated() {
+            sites.add(saved.sum, ofRows: index == 0 ? rowCount : 0, to: saved.bucket, of: site)
+        }
     }
 }

@@ -6,6 +6,7 @@ internal import Transport
 struct DatabaseContents {
     private(set) var rows: [ByteString: EncodedRow] = [:]
     private(set) var summary = HashTree().summary
+    private(set) var siteSummaries = SiteSummaries()
     private(set) var isRead = false
     /// Only writes of the node itself change the rows. `false` after other changes: then all rows are read each time.
     var isKept = true
@@ -38,6 +39,7 @@ struct DatabaseContents {
         guard let store, case .page(let page)? = try? store.answer(.page(after: nil, maxBytes: .max)) else { return }
         rows = Dictionary(page.rows.map { ($0.key.text, $0) }) { _, last in last }
         summary = store.summary
+        siteSummaries = store.siteSummaries
         isRead = true
         changed = []
     }

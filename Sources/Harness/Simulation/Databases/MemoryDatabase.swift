@@ -30,6 +30,7 @@ final class MemoryDatabase: NodeDatabase {
     var gc: (state: GCState, tombstoneCount: Int) { (replica.gc.state, replica.tombstoneKeys.count) }
     var rows: [ByteString: EncodedRow] { replica.rows }
     var summary: TreeSummary { replica.summary }
+    var siteSummaries: SiteSummaries { replica.siteSummaries }
 
     func open(_ wall: WallReading, shareWriter: UInt64, forgetsBound: Bool) -> UInt64 {
         committed = Self.makeQueue()

@@ -48,6 +48,8 @@ package enum StoreKind: String, Sendable, CaseIterable {
 /// Work waits until a transaction begins with some of it. The transaction becomes durable later, when it is committed.
 protocol NodeDatabase: Replica, AnyObject {
     var nodeID: NodeID { get }
+    /// The parts of `summary` that belong to sites.
+    var siteSummaries: SiteSummaries { get }
     /// The identity that the current process works with.
     var cluster: ClusterIdentity { get }
     /// Roster and floor, and the number of tombstones, as the last process had them.

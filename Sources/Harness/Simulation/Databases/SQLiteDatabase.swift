@@ -283,6 +283,12 @@ final class SQLiteDatabase: NodeDatabase {
         return contents.summary
     }
 
+    var siteSummaries: SiteSummaries {
+        if let store { return store.siteSummaries }
+        _ = rows
+        return contents.siteSummaries
+    }
+
     /// Flips one bit of the files. `false` where they are empty.
     func flipBit() -> Bool {
         contents.isKept = false

@@ -28,6 +28,7 @@ package struct MemoryReplica: Replica, Sendable {
     private(set) var expiries: [RowKey: Int64] = [:]
     /// The hash tree over all rows.
     package private(set) var tree = HashTree()
+    private(set) var siteTrees = SiteTrees()
     /// The clock for the stamps of writes.
     package private(set) var clock = HybridClock(bound: .zero)
     /// The bound of the clock that survives a restart.
@@ -83,6 +84,8 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// Root and count of the hash tree.
     package var summary: TreeSummary { tree.summary }
+    /// The parts of `summary` that belong to sites.
+    package var siteSummaries: SiteSummaries { siteTrees.summaries }
 
     /// Starts a new process: the rows stay, and the clock continues from its durable bound, or from zero with
     /// `forgetsBound`. Gives the number of this start.
@@ -241,6 +244,7 @@ package struct MemoryReplica: Replica, Sendable {
         guard !isSame else { return }
         hasher = other.hasher
         (tree, buckets) = (HashTree(), [:])
+        siteTrees = SiteTrees()
         for row in rows.values { index(row) }
     }
 
@@ -282,7 +286,7 @@ package struct MemoryReplica: Replica, Sendable {
     @discardableResult
     mutating func put(_ row: EncodedRow) -> EncodedRow {
         if let old = self[row.key] {
-            tree.remove(hasher.digest(old))
+            subtract(hasher.digest(old))
             replaced.note(old, replacedBy: row)
         }
         self[row.key] = row
@@ -299,7 +303,13 @@ package struct MemoryReplica: Replica, Sendable {
     private mutating func index(_ row: EncodedRow) {
         let digest = hasher.digest(row)
         tree.insert(digest)
+        siteTrees.insert(digest)
         buckets[digest.bucket, default: []].insert(row.key)
+    }
+
+    private mutating func subtract(_ digest: RowDigest) {
+        tree.remove(digest)
+        siteTrees.remove(digest)
     }
 }
 
@@ -447,7 +457,7 @@ extension MemoryReplica: CollectableRows {
     package mutating func remove(_ key: RowKey, where condition: (EncodedRow) -> Bool) -> RowHeader? {
         guard let row = self[key], condition(row) else { return nil }
         let digest = hasher.digest(row)
-        tree.remove(digest)
+        subtract(digest)
         buckets[digest.bucket]?.remove(key)
         if buckets[digest.bucket]?.isEmpty == true { buckets[digest.bucket] = nil }
         tombstoneKeys[key] = nil
