@@ -54,7 +54,8 @@ struct ChangesSender: Sendable {
     }
 
     /// Sends a hub's batch to the attached peers. Each is spared the changes of its own site, which it has got directly.
-    func forward(_ entries: [HubOutbox.Entry], to spokes: [ReplicationPeer], _ table: PeerTable) -> [ReplicationEffect] {
+    func forward(_ entries: [HubOutbox.Entry], to spokes: [ReplicationPeer], _ table: PeerTable) -> [ReplicationEffect]
+    {
         let messages: [(entry: HubOutbox.Entry, place: StarPlace?, pieces: [[UInt8]]?)] = entries.map { entry in
             let short: [[UInt8]]? = deltaPieces(of: entry.forms, table)
             return (entry, table[entry.origin]?.place, short ?? pieces(of: entry.forms.whole, table))

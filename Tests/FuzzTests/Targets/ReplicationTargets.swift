@@ -68,6 +68,7 @@ extension FuzzTarget {
                 case .answer(let heads):
                     try require(ReplicationMessage.encode(heads, as: .answer)[1...] == input[1...], "two forms")
                 case .fragment(let fragment): try require(fragment.encoded() == input, "a fragment has two forms")
+                case .skip(let skip): try require(ReplicationMessage.encode(skip) == input, "a skip has two forms")
                 case .deltas(let short):
                     try require(
                         short.deltas.allSatisfy { input.firstRange(of: $0.encoded()) != nil }, "a delta has two forms")

@@ -38,6 +38,7 @@ extension WireSample {
             case .question(let heads): ReplicationMessage.encode(heads, as: .question)
             case .answer(let heads): ReplicationMessage.encode(heads, as: .answer)
             case .fragment(let fragment): fragment.encoded()
+            case .skip(let skip): ReplicationMessage.encode(skip)
             case .deltas: throw Misread(description: "deltas are made from rows")
             }
         } decode: { bytes in
