@@ -248,7 +248,7 @@ struct VirtualDiskTests {
             copy.endProcess()
             #expect(try page(of: try open(copy)) == rows)
         }
-        #expect(isThrough && versions == [1, Int64(Schema.latestVersion)])
+        #expect(isThrough && versions == [1, Int64(Schema.usualVersion)])
     }
 
     private func page(of store: SteppedStore) throws -> [Row] {

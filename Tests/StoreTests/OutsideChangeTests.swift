@@ -319,7 +319,7 @@ struct OutsideChangeTests {
         #expect(try await allRows(of: store) == rows)
         await store.close()
         let other = try OtherProgram(path)
-        #expect(try other.rows("PRAGMA user_version") == ["\(Schema.latestVersion)"])
+        #expect(try other.rows("PRAGMA user_version") == ["\(Schema.usualVersion)"])
         #expect(try other.rows("SELECT count(checksum) FROM stamps") == ["2"])
         #expect(try other.rows("SELECT count(checksum) FROM tombstones") == ["1"])
         try other.run("UPDATE todos SET todo = 'edited' WHERE extern_id = 'a'")

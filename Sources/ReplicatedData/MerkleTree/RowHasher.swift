@@ -17,10 +17,9 @@ package struct RowHasher: Sendable {
     }
 
     /// The part of the digest that depends on the key alone. The text of a record's key is hashed after the byte 0xFF,
-    /// which UTF-8 does not have.
+    /// which UTF-8 does not have. The site of a row chooses the top four bits.
     package func keyHash(_ key: RowKey) -> UInt64 { keyHash(key, of: key.site) }
 
-    /// A site chooses the top four bits. So its rows use a sixteenth of the buckets, and meet few rows of other sites.
     private func keyHash(_ key: RowKey, of site: SiteID?) -> UInt64 {
         var string = key.text.string
         let hash: UInt128 = string.withUTF8 { text in
@@ -32,7 +31,7 @@ package struct RowHasher: Sendable {
                 return sipHash.hash(UnsafeRawBufferPointer(rebasing: bytes[..<(1 + text.count)]))
             }
         }
-        guard let site else { return UInt64(truncatingIfNeeded: hash) }
-        return site.rawValue & (0xf << 60) | UInt64(truncatingIfNeeded: hash) >> 4
+        let short = UInt64(truncatingIfNeeded: hash)
+        return site?.confining(short) ?? short
     }
 }

@@ -301,11 +301,12 @@ extension RecordTable {
     /// The greatest `wireVersion` that a record of the file may have; 0: it is of an earlier release, and has never held one.
     /// Another program may have changed the header, so the rows count too.
     static func recordVersion(_ connection: borrowing Connection) throws(StoreError) -> UInt8 {
-        if (try? connection.integer("SELECT 1 FROM collection WHERE part = '\(GCRecord.formatMark)'")) == 1 {
-            return WireVersion.deltas
+        for form in [WireVersion.sites, WireVersion.deltas] {
+            let mark: String = GCRecord.mark(ofFormat: Schema.version(withRecordsOf: form))
+            if (try? connection.integer("SELECT 1 FROM collection WHERE part = '\(mark)'")) == 1 { return form }
         }
         let stated: Int64 = try connection.integer("PRAGMA user_version")
-        let forms: ClosedRange<UInt8> = WireVersion.records...WireVersion.deltas
+        let forms: ClosedRange<UInt8> = WireVersion.records...WireVersion.sites
         if let form = forms.last(where: { Schema.version(withRecordsOf: $0) <= stated }) { return form }
         // A file of 0.2.0 lacks these tables.
         func has(_ condition: String) -> Bool {
@@ -317,12 +318,13 @@ extension RecordTable {
         return has("substr(bytes, 2, 1) >= x'02'") ? WireVersion.lives : WireVersion.records
     }
 
-    /// Gives the file the latest format, which keeps out the releases that cannot read every record.
-    static func markFormat(_ connection: borrowing Connection) throws(StoreError) {
-        if try connection.integer("PRAGMA user_version") < Schema.latestVersion {
-            try connection.execute("PRAGMA user_version = \(Schema.latestVersion)")
+    /// Gives the file the format that keeps out the releases that cannot read every record. It never lowers the format.
+    static func markFormat(hasSites: Bool = false, _ connection: borrowing Connection) throws(StoreError) {
+        let version: Int32 = hasSites ? Schema.latestVersion : Schema.usualVersion
+        if try connection.integer("PRAGMA user_version") < version {
+            try connection.execute("PRAGMA user_version = \(version)")
         }
-        try connection.execute("INSERT OR IGNORE INTO collection VALUES ('\(GCRecord.formatMark)', x'', 0)")
+        try connection.execute("INSERT OR IGNORE INTO collection VALUES ('\(GCRecord.mark(ofFormat: version))', x'', 0)")
     }
 }
 

@@ -84,7 +84,7 @@ struct DamagedPages {
                     waiting.insert(row.key)
                 }
             }
-            try RecordTable.markFormat(connection)
+            try RecordTable.markFormat(hasSites: waiting.contains { $0.site != nil }, connection)
             for key in waiting {
                 guard let row = try tables.load(key) else { continue }
                 if !row.encoded.header.isDeleted { try tables.storage(of: key.kind).rescue(row.reference) }

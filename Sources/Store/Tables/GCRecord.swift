@@ -3,16 +3,18 @@ internal import ACSReplicatedData
 /// The table `collection`: one row with a checksum for each part of the `GCState`. A missing part is empty.
 /// All functions run within the caller's transaction.
 enum GCRecord {
-    /// A further row of a file of format 9. Releases up to 0.5.0 would remove its records as damaged
+    /// A further row of a file of format 9 or 10. Earlier releases would remove its records as damaged
     /// once the header's version is lost, as by a dump. But they refuse a file with an unknown part.
-    static let formatMark: String = "format 9"
+    static func mark(ofFormat version: Int32) -> String { "format \(version)" }
+
+    private static let formatMarks: [String] = [Schema.usualVersion, Schema.latestVersion].map(mark)
 
     /// Throws `corrupt` for a damaged part. A wrong floor would make other nodes give up living todos.
     static func read(_ connection: borrowing Connection) throws(StoreError) -> GCState {
         var state = GCState()
         let select = try Statement("SELECT part, value, checksum FROM collection", on: connection)
         while try select.step() {
-            if select.text(0) == formatMark { continue }
+            if formatMarks.contains(select.text(0)) { continue }
             let bytes = select.withRawBytes(1) { Array($0) }
             guard let part = GCState.Part(rawValue: select.text(0)), RowChecksum.of(bytes) == select.integer(2),
                 (try? state.decode(part, from: bytes)) != nil

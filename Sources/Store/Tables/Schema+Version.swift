@@ -24,7 +24,7 @@ extension Schema {
         return records > 0 ? version(withRecordsOf: records) : found
     }
 
-    /// The version of a file for records of this `wireVersion`: 7, 8 or 9. These have the same tables, and keep
+    /// The version of a file for records of this `wireVersion`: 7 to 10. These have the same tables, and keep
     /// out the releases that cannot read the record.
     static func version(withRecordsOf wireVersion: UInt8) -> Int32 { Int32(wireVersion) + 4 }
 

@@ -8,8 +8,10 @@ enum Schema {
     static let applicationID: Int32 = 0x6163_7379
     /// The number of the last migration (PRAGMA user_version).
     static let version: Int32 = 6
-    /// The format of each file that this program has opened. It has the tables of `version`.
-    static let latestVersion: Int32 = version(withRecordsOf: WireVersion.deltas)
+    /// The format of each file that this program has opened, until it gets a row of a site. It has the tables of `version`.
+    static let usualVersion: Int32 = version(withRecordsOf: WireVersion.deltas)
+    /// The format of a file that has had a row of a site. It has the same tables.
+    static let latestVersion: Int32 = version(withRecordsOf: WireVersion.sites)
 
     /// Brings a blank database, the seed's, or an older one of this program to `version`. Runs within the caller's
     /// transaction, which reads all rows before it commits, so that a refused file stays as it was. Returns `true` if

@@ -8,8 +8,10 @@ internal import Transport
 ///     part 0       header   cluster id u64, SQLite's schema version u64, last id u64
 ///     1 to 256     leaves   of one top sum; for each bucket with rows:
 ///                           low byte of the bucket u8, sum u128, length u32, `ReferenceList`
-///     from 257     changes  of one transaction; for each entry:
-///                           u8 (0 removed, 1 inserted), key hash u64, row hash u128, reference u64
+///     from 257     site     for each site with rows: u8 4, site u64, rows u64; for each bucket with rows of the site:
+///                           bucket u16, their sum u128
+///     after these  changes  of one transaction; for each entry:
+///                           u8 (bit 0 inserted, bit 1 a site follows), site u64, key hash u64, row hash u128, reference u64
 ///
 /// The saved tree covers all tombstones and records, and the todos up to the last id. Later todos are read from their table.
 enum SavedTree {
@@ -26,6 +28,8 @@ enum SavedTree {
 
     static let appendPart: String = "INSERT INTO tree VALUES (coalesce((SELECT max(part) + 1 FROM tree), 0), ?1, ?2)"
     private static let firstChange = Int64(HashTree.fanOut + 1)
+    /// The first byte of a site's part. No change begins with it.
+    private static let siteTag: UInt8 = 4
 
     /// The greatest id in a space that a saved tree with this `lastID` covers.
     static func lastID(in space: RowSpace, _ lastID: Int64) -> Int64 { space == .todos ? lastID : .max }
@@ -45,6 +49,9 @@ enum SavedTree {
         for top in 0..<HashTree.fanOut {
             // Only the caller's thread changes the index, so other threads may have the lock in between.
             try append(shared.read { index, _ in leaves(of: UInt16(top), in: index) }, insert)
+        }
+        for site in shared.read({ index, _ in index.sites.sites }) {
+            try append(shared.read { index, _ in sums(of: site, in: index) }, insert)
         }
         return lastID
     }
@@ -73,7 +80,8 @@ enum SavedTree {
             guard let entry, entry.reference.id <= Self.lastID(in: entry.reference.space, lastID) else { return }
             // A change has up to two entries of 25 bytes.
             if part.isEmpty { part.reserveCapacity(50 * changes.count) }
-            part.append(isInserted ? 1 : 0)
+            part.append((isInserted ? 1 : 0) | (entry.digest.site == nil ? 0 : 2))
+            if let site = entry.digest.site { part.append(bigEndian: site.rawValue) }
             part.append(bigEndian: entry.digest.keyHash)
             part.append(bigEndian: entry.digest.rowHash)
             part.append(bigEndian: UInt64(bitPattern: entry.reference.rawValue))
@@ -113,6 +121,18 @@ enum SavedTree {
             part.append(bigEndian: index.tree.sum(bucket: bucket))
             part.append(bigEndian: UInt32(references.count))
             part += references
+        }
+        return part
+    }
+
+    private static func sums(of site: SiteID, in index: TreeIndex) -> [UInt8] {
+        let tree: HashTree = index.sites[site]
+        var part: [UInt8] = [siteTag]
+        part.append(bigEndian: site.rawValue)
+        part.append(bigEndian: tree.summary.count)
+        for bucket in site.buckets where tree.sum(bucket: bucket) != 0 {
+            part.append(bigEndian: bucket)
+            part.append(bigEndian: tree.sum(bucket: bucket))
         }
         return part
     }
@@ -171,6 +191,7 @@ enum SavedTree {
                     guard try reader.slice(header.count).elementsEqual(header) else { return nil }
                     restored.lastID = Int64(bitPattern: try reader.integer())
                 case ..<firstChange: try readLeaves(&reader, of: UInt16(number - 1), into: &restored.index)
+                case _ where part.first == siteTag: try readSite(&reader, into: &restored.index)
                 default: try readChanges(&reader, into: &restored)
                 }
             } catch { return nil }
@@ -189,13 +210,24 @@ enum SavedTree {
         }
     }
 
+    private static func readSite(_ reader: inout ByteReader, into index: inout TreeIndex) throws(ByteReader.Truncated) {
+        _ = try reader.integer(UInt8.self)
+        let site: SiteID? = SiteID(rawValue: try reader.integer())
+        let rowCount = Int(clamping: try reader.integer(UInt64.self))
+        var sums: [(bucket: UInt16, sum: UInt128)] = []
+        while !reader.isAtEnd { sums.append((try reader.integer(), try reader.integer())) }
+        if let site { index.restore(site: site, rowCount: rowCount, sums: sums) }
+    }
+
     private static func readChanges(
         _ reader: inout ByteReader, into restored: inout Restored
     ) throws(ByteReader.Truncated) {
         var removed: TreeIndex.Entry?
         while !reader.isAtEnd {
-            let isInserted = try reader.integer(UInt8.self) == 1
-            let digest = RowDigest(keyHash: try reader.integer(), rowHash: try reader.integer())
+            let flags: UInt8 = try reader.integer()
+            let isInserted: Bool = flags & 1 != 0
+            let site: SiteID? = flags & 2 != 0 ? SiteID(rawValue: try reader.integer()) : nil
+            let digest = RowDigest(keyHash: try reader.integer(), rowHash: try reader.integer(), site: site)
             let reference = RowReference(rawValue: Int64(bitPattern: try reader.integer()))
             let entry = TreeIndex.Entry(digest: digest, reference: reference)
             // A removal and the insertion after it are one update if they have one key and one reference.

@@ -23,6 +23,8 @@ struct TreeKeeper {
     private(set) var isWhole = true
     /// The version of the schema that the header of the saved tree was last written for.
     private var schemaVersion: Int64?
+    /// Whether the file is known to have the format for rows of sites.
+    private var hasSiteFormat = false
     private let minUnsavedCount: Int
 
     /// See `StoreConfiguration.minUnsavedRows`.
@@ -39,6 +41,7 @@ struct TreeKeeper {
         try forget(connection)
         self = Self(minUnsavedCount: minUnsavedCount)
         (unsavedCount, spoilt) = (loaded.index.tree.count, loaded.spoilt)
+        if !loaded.index.sites.sites.isEmpty { try markSiteFormat(connection) }
     }
 
     /// The tree has the logged writes of other programs, whose triggers have removed the header of the saved tree.
@@ -83,11 +86,20 @@ struct TreeKeeper {
         unsavedCount += changes.count
         proof?.note(changes)
         audit?.note(changes)
+        if !hasSiteFormat, changes.contains(where: { $0.new?.digest.site != nil }) {
+            try markSiteFormat(database.connection)
+        }
         guard let lastID else { return }
         try SavedTree.log(changes, lastID: lastID, database.appendToTree)
         let version: Int64 = try database.schemaVersion()
         if version != schemaVersion { try renewHeader(cluster, database.connection) }
         schemaVersion = version
+    }
+
+    /// Earlier releases can read neither the rows of sites nor their parts of the saved tree.
+    private mutating func markSiteFormat(_ connection: borrowing Connection) throws(StoreError) {
+        try RecordTable.markFormat(hasSites: true, connection)
+        hasSiteFormat = true
     }
 
     /// Whether to save now. A save costs as much as the tree is large, so larger trees are saved more rarely. `isLast`:
