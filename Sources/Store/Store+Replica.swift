@@ -61,7 +61,12 @@ extension Store {
 
     /// Sums come from memory, and rows from the readers' threads.
     package func answer(_ question: StoreQuestion) async throws(StoreError) -> StoreAnswer {
+        try await answer(question, in: nil)
+    }
+
+    private func answer(_ question: StoreQuestion, in view: SiteID?) async throws(StoreError) -> StoreAnswer {
         switch question {
+        case .inView(let site, let question): return try await answer(question, in: site)
         case .merge(let rows, let floor): return .merge(try await merge(rows, from: floor))
         case .bulkLoad(let rows, let floor): return .merge(try await merge(rows, from: floor, mode: .bulkLoad))
         case .backfill(let rows, let floor, let isLast):
@@ -70,17 +75,17 @@ extension Store {
         case .adopt(let cluster):
             try await adopt(cluster)
             return .adopted
-        case .topSums where !rows.mayHaveLeadingRow: return .topSums(rows.shared.topSums)
-        case .bucketSums(let tops): return .bucketSums(rows.bucketSums(tops: tops))
+        case .topSums where !rows.mayHaveLeadingRow: return .topSums(rows.shared.topSums(in: view))
+        case .bucketSums(let tops): return .bucketSums(rows.bucketSums(tops: tops, in: view))
         case .page(let after, let maxBytes):
             return try await readers.read(.walk) { (reader) throws(StoreError) in
                 // On a slow disk a whole page would outlast the peer's patience.
                 let start: ContinuousClock.Instant = .now
-                return .page(try reader.page(after: after, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
+                return .page(try reader.page(after: after, in: view, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
             }
         case .topSums, .digests, .compare, .rows, .rest:
             return try await readers.read(.walk) { [rows] (reader) throws(StoreError) in
-                try rows.answer(question, reader)
+                try rows.answer(question, in: view, reader)
             }
         }
     }

@@ -51,7 +51,7 @@ struct ExchangeRunner {
     private func follow(_ step: ExchangeStep, for driver: isolated NodeDriver) async throws(ExchangeError) -> Bool {
         // A page is larger than the window of an exchange, so the next one is read while this one is sent.
         var readAhead: Task<Result<StoreAnswer, StoreError>, Never>?
-        if case .ask(let question) = step.next, case .page = question {
+        if case .ask(let question) = step.next, question.isPage {
             readAhead = Task { await driver.askStore(question) }
         }
         for plain in step.messages {

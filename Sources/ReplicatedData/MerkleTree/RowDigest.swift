@@ -20,4 +20,7 @@ package struct RowDigest: Hashable, Sendable {
     package var bucket: UInt16 { UInt16(truncatingIfNeeded: keyHash >> 48) }
     /// Sent in place of `rowHash`: eight bytes suffice to show a difference.
     package var shortRowHash: UInt64 { UInt64(truncatingIfNeeded: rowHash) }
+
+    /// See `RowKey.isVisible`.
+    package func isVisible(at view: SiteID?) -> Bool { SiteID.isVisible(site, at: view) }
 }

@@ -28,7 +28,15 @@ package enum StoreQuestion: Hashable, Sendable {
     /// Rows of one moment in key order, tombstones among them: at least one row, and no more than `maxBytes` otherwise.
     case page(after: RowKey?, maxBytes: Int)
     /// One of the questions from `topSums` on, answered as if the store had only the shared rows and those of this site.
+    /// Rows of other sites that the store has to read may count against the `ReadLimit`.
     indirect case inView(SiteID, StoreQuestion)
+
+    /// Whether it asks for a `page`, in whatever view.
+    package var isPage: Bool {
+        if case .inView(_, let question) = self { return question.isPage }
+        if case .page = self { return true }
+        return false
+    }
 }
 
 /// The answer to the question of the same name.

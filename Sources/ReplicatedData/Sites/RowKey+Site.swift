@@ -25,7 +25,7 @@ extension RowKey {
     package var siteName: String? { withSiteName { String(decoding: $0, as: UTF8.self) } }
 
     /// Whether the row is in the view of this site: it is shared, or belongs to the site. `nil` stands for all rows.
-    package func isVisible(at view: SiteID?) -> Bool { view == nil || site.map { $0 == view } ?? true }
+    package func isVisible(at view: SiteID?) -> Bool { SiteID.isVisible(site, at: view) }
 
     /// The least key after all records of this collection and site. `nil` for a shared row, and for receipts and
     /// conflicts, which lie among those of other sites.

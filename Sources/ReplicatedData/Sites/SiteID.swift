@@ -20,6 +20,11 @@ package struct SiteID: Hashable, Comparable, Sendable {
         rawValue = UInt64(truncatingIfNeeded: SipHash(key0: 0, key1: 0).hash(UnsafeRawBufferPointer(name))) | 1
     }
 
+    /// Whether a view has the rows of this site. A `site` of `nil` stands for the shared rows, a `view` for all rows.
+    static func isVisible(_ site: @autoclosure () -> SiteID?, at view: SiteID?) -> Bool {
+        view == nil || site().map { $0 == view } ?? true
+    }
+
     package static func < (left: Self, right: Self) -> Bool { left.rawValue < right.rawValue }
 }
 

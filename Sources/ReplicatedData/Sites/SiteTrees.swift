@@ -42,12 +42,12 @@ package struct SiteTrees: Sendable {
     }
 
     /// The `HashTree.summary` of a view. `nil` stands for all rows.
-    package func summary(of whole: HashTree, in view: SiteID?) -> TreeSummary {
+    func summary(of whole: HashTree, in view: SiteID?) -> TreeSummary {
         view.map { summaries.view(of: $0, in: whole.summary) } ?? whole.summary
     }
 
     /// The `HashTree.topSums` of a view.
-    package func topSums(of whole: HashTree, in view: SiteID?) -> [UInt64] { sums(of: whole, in: view) { $0.topSums } }
+    func topSums(of whole: HashTree, in view: SiteID?) -> [UInt64] { sums(of: whole, in: view) { $0.topSums } }
 
     /// The `HashTree.bucketSums` of a view.
     package func bucketSums(top: UInt8, of whole: HashTree, in view: SiteID?) -> [UInt64] {

@@ -20,12 +20,17 @@ struct PageScan {
 
     private(set) var page: RowPage = RowPage(rows: [], isLast: true)
     private let reader: Reader
+    /// See `StoreQuestion.inView`.
+    private let view: SiteID?
     private let maxBytes: Int
     private let timeShare: () -> Double
 
     /// `timeShare`: the share of the page's time that has passed. A slow disk gives shorter pages.
-    init(_ reader: Reader, maxBytes: Int, timeShare: @escaping () -> Double) {
-        (self.reader, self.maxBytes, self.timeShare) = (reader, maxBytes, timeShare)
+    init(_ reader: Reader, in view: SiteID?, maxBytes: Int, timeShare: @escaping () -> Double) {
+        self.reader = reader
+        self.view = view
+        self.maxBytes = maxBytes
+        self.timeShare = timeShare
     }
 
     /// Adds the rows of one kind that other nodes may have, as far as there is room.
@@ -33,11 +38,12 @@ struct PageScan {
         let keys: Statement = try Statement(RowTables.keysInOrder(of: kind), on: reader.connection)
         // The least key that is greater.
         try keys.bind(after.map { $0.text.string + "\0" } ?? "", at: 1)
+        var sought: RowKey?
         while page.isLast {
             let count: Int = min(expectedCount, affordableCount)
             guard count > 0 else { return page.isLast = false }
             var entries: [Entry] = []
-            while entries.count < count, try keys.step() {
+            while entries.count < count, try step(keys, of: kind, &sought) {
                 // Another program has spoilt such a row.
                 guard keys.integer(1) > 0 else { continue }
                 let reference: RowReference = RowReference(
@@ -47,6 +53,23 @@ struct PageScan {
             try add(entries, of: kind)
             if entries.count < count { return }
         }
+    }
+
+    /// Moves to the next key of the view; `false` at the end. It seeks past each range of another site's records.
+    /// `sought`: the end of the last such range. Seeks only go forward, so a damaged index cannot lead in a circle.
+    private func step(_ keys: borrowing Statement, of kind: RowKey.Kind, _ sought: inout RowKey?) throws(StoreError)
+        -> Bool
+    {
+        while try keys.step() {
+            guard view != nil, case let key = RowKey(kind, ByteString(keys.text(0))), !key.isVisible(at: view) else {
+                return true
+            }
+            guard let end = key.endOfSiteRange, sought.map({ $0 < end }) ?? true else { continue }
+            sought = end
+            keys.reset()
+            try keys.bind(end.text.string, at: 1)
+        }
+        return false
     }
 
     /// A little less than the number of rows that still fit.

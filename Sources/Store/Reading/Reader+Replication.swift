@@ -6,7 +6,10 @@ extension Reader {
     /// Rows of one bucket.
     struct Bucket {
         let number: UInt16
+        /// Those of all sites, since a reference does not tell its site.
         let references: [RowReference]
+        /// See `StoreQuestion.inView`.
+        let view: SiteID?
     }
 
     /// A row as read, with its digest. `row` is there only if the answer has room for it.
@@ -66,13 +69,13 @@ extension Reader {
         }
     }
 
-    func rows(at places: [RowPlace], _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError) -> RowBatch {
+    func rows(at places: [RowPlace], in view: SiteID?, _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError) -> RowBatch {
         try snapshot { () throws(StoreError) in
             var batch = RowBatch()
             var budget = ReadBudget(limit)
             for (index, place) in places.enumerated() {
                 guard let row = try lookup.verifiedRow(RowReference(rawValue: place.reference)),
-                    hasher.keyHash(row.key) == place.keyHash
+                    hasher.keyHash(row.key) == place.keyHash, row.key.isVisible(at: view)
                 else {
                     batch.hasSkipped = true
                     continue
@@ -102,9 +105,9 @@ extension Reader {
     }
 
     /// Rows and tombstones, in key order. `timeShare`: see `PageScan`.
-    func page(after: RowKey?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 }) throws(StoreError) -> RowPage {
+    func page(after: RowKey?, in view: SiteID?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 }) throws(StoreError) -> RowPage {
         try snapshot { () throws(StoreError) in
-            var scan: PageScan = PageScan(self, maxBytes: maxBytes, timeShare: timeShare)
+            var scan: PageScan = PageScan(self, in: view, maxBytes: maxBytes, timeShare: timeShare)
             if after?.kind != .record { try scan.add(.todo, after: after) }
             if scan.page.isLast { try scan.add(.record, after: after?.kind == .record ? after : nil) }
             if scan.page.hasSkipped { suspectsDamage = true }
@@ -112,7 +115,7 @@ extension Reader {
         }
     }
 
-    /// Sorted by the hash of the key. All rows are read, and held as far as there is room.
+    /// Sorted by the hash of the key. All rows are read, and those of the view are held as far as there is room.
     private func rows(
         _ bucket: Bucket, in span: ClosedRange<UInt64>? = nil, _ budget: inout ReadBudget, _ hasher: RowHasher,
         _ hasSkipped: inout Bool, holdsRows: Bool = true
@@ -133,7 +136,9 @@ extension Reader {
             budget.noteRead(byteCount)
             // By now the id of a tombstone may belong to another key.
             if digest.bucket != bucket.number { hasSkipped = true }
-            guard digest.bucket == bucket.number, span?.contains(digest.keyHash) ?? true else { continue }
+            guard digest.bucket == bucket.number, span?.contains(digest.keyHash) ?? true,
+                digest.isVisible(at: bucket.view)
+            else { continue }
             rows.append(
                 Digested(
                     entry: .init(keyHash: digest.keyHash, rowHash: digest.shortRowHash),

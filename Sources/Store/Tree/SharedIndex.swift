@@ -110,10 +110,10 @@ final class SharedIndex: @unchecked Sendable {
     /// That commit has failed.
     func endEarlyCommit() { lock.withLock { early.isOpen = false } }
 
-    var topSums: TopSums {
+    func topSums(in view: SiteID?) -> TopSums {
         lock.withLock {
             TopSums(
-                summary: index.tree.summary, sums: index.tree.topSums, cluster: ownCluster, replicaGC: replicaGC,
+                of: index.tree, index.sites, in: view, cluster: ownCluster, replicaGC: replicaGC,
                 resumeKey: lastBulkKey)
         }
     }

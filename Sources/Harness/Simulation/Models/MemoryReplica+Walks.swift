@@ -3,9 +3,10 @@ internal import Transport
 
 /// The answers to the questions of walks.
 extension MemoryReplica {
-    /// Answers any question of a walk.
-    package mutating func answer(_ question: StoreQuestion, at wall: WallReading) -> StoreAnswer {
+    /// Answers any question of a walk. `view`, here and below: see `StoreQuestion.inView`.
+    package mutating func answer(_ question: StoreQuestion, in view: SiteID? = nil, at wall: WallReading) -> StoreAnswer {
         switch question {
+        case .inView(let site, let question): return answer(question, in: site, at: wall)
         case .merge(let incoming, let floor), .backfill(let incoming, let floor, _):
             return .merge(merge(incoming, from: floor, at: wall))
         case .bulkLoad(let incoming, let floor): return .merge(bulkLoad(incoming, from: floor, at: wall))
@@ -13,20 +14,21 @@ extension MemoryReplica {
         case .adopt(let cluster):
             adopt(cluster)
             return .adopted
-        case .topSums: return .topSums(topSums)
-        case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops))
-        case .digests(let wanted, let limit): return .digests(digests(buckets: wanted, limit: limit))
-        case .compare(let theirs, let limit): return .compare(compare(theirs, limit: limit))
-        case .rows(let wants, let limit): return .rows(rows(wants, limit: limit))
-        case .rest(let places, let limit): return .rest(rows(at: places, limit: limit))
-        case .page(let after, let maxBytes): return .page(page(after: after, maxBytes: maxBytes))
+        case .topSums: return .topSums(topSums(in: view))
+        case .bucketSums(let tops): return .bucketSums(bucketSums(tops: tops, in: view))
+        case .digests(let wanted, let limit): return .digests(digests(buckets: wanted, in: view, limit: limit))
+        case .compare(let theirs, let limit): return .compare(compare(theirs, in: view, limit: limit))
+        case .rows(let wants, let limit): return .rows(rows(wants, in: view, limit: limit))
+        case .rest(let places, let limit): return .rest(rows(at: places, in: view, limit: limit))
+        case .page(let after, let maxBytes): return .page(page(after: after, in: view, maxBytes: maxBytes))
         }
     }
 
     /// The sums below the root, and the identity whose key they were made with.
-    package var topSums: TopSums {
-        var top = TopSums(
-            summary: tree.summary, sums: tree.topSums, cluster: cluster, replicaGC: gc, resumeKey: resumeKey)
+    package var topSums: TopSums { topSums(in: nil) }
+
+    private func topSums(in view: SiteID?) -> TopSums {
+        var top = TopSums(of: tree, siteTrees, in: view, cluster: cluster, replicaGC: gc, resumeKey: resumeKey)
         if let row = self[.sharedDeclarations], !without.contains(.leadingRow) {
             top.leadingRow = LeadingRow(row, for: LeadingRow.want(by: hasher))
         }
@@ -34,35 +36,37 @@ extension MemoryReplica {
     }
 
     /// The 256 sums of the buckets below each of these tops.
-    package func bucketSums(tops: [UInt8]) -> [[UInt64]] { tops.map { tree.bucketSums(top: $0) } }
+    package func bucketSums(tops: [UInt8], in view: SiteID? = nil) -> [[UInt64]] {
+        tops.map { siteTrees.bucketSums(top: $0, of: tree, in: view) }
+    }
 
     /// Digests of the rows in the first of these buckets: of at least one bucket, and then within `limit`.
-    package func digests(buckets: [UInt16], limit: ReadLimit) -> [BucketDigests] {
+    package func digests(buckets: [UInt16], in view: SiteID? = nil, limit: ReadLimit) -> [BucketDigests] {
         var answer: [BucketDigests] = []
         var budget = ReadBudget(limit)
         for bucket in buckets where answer.isEmpty || !budget.isSpent {
-            answer.append(digests(bucket, &budget))
+            answer.append(digests(bucket, in: view, &budget))
         }
         return answer
     }
 
     /// The wanted rows of the first of these buckets, within `limit`.
-    package func rows(_ wants: [BucketWant], limit: ReadLimit) -> RowBatch {
+    package func rows(_ wants: [BucketWant], in view: SiteID? = nil, limit: ReadLimit) -> RowBatch {
         var batch = RowBatch()
         var budget = ReadBudget(limit)
         for want in wants where batch.bucketCount == 0 || !budget.isSpent {
-            _ = digests(want.bucket, &budget)
-            add(want.bucket, Set(want.keyHashes), to: &batch, &budget)
+            _ = digests(want.bucket, in: view, &budget)
+            add(want.bucket, Set(want.keyHashes), in: view, to: &batch, &budget)
         }
         return batch
     }
 
     /// The first of the rows that did not fit into an earlier answer, at least one.
-    package func rows(at places: [RowPlace], limit: ReadLimit) -> RowBatch {
+    package func rows(at places: [RowPlace], in view: SiteID? = nil, limit: ReadLimit) -> RowBatch {
         var batch = RowBatch()
         var budget = ReadBudget(limit)
         for (index, place) in places.enumerated() {
-            let found = rows(in: UInt16(place.keyHash >> 48), with: [place.keyHash])
+            let found = rows(of: UInt16(place.keyHash >> 48), with: [place.keyHash], in: view)
             guard budget.hold(found.reduce(0) { $0 + $1.bytes.count }) || batch.rows.isEmpty else {
                 batch.rest = Array(places[index...])
                 break
@@ -73,9 +77,9 @@ extension MemoryReplica {
     }
 
     private func add(
-        _ bucket: UInt16, _ hashes: Set<UInt64>, to batch: inout RowBatch, _ budget: inout ReadBudget
+        _ bucket: UInt16, _ hashes: Set<UInt64>, in view: SiteID?, to batch: inout RowBatch, _ budget: inout ReadBudget
     ) {
-        for row in rows(in: bucket, with: hashes) {
+        for row in rows(of: bucket, with: hashes, in: view) {
             if budget.hold(row.bytes.count) {
                 batch.rows.append(row)
             } else {
@@ -85,8 +89,8 @@ extension MemoryReplica {
         batch.bucketCount += 1
     }
 
-    private func digests(_ bucket: UInt16, _ budget: inout ReadBudget) -> BucketDigests {
-        let found = (buckets[bucket] ?? []).compactMap { self[$0] }
+    private func digests(_ bucket: UInt16, in view: SiteID?, _ budget: inout ReadBudget) -> BucketDigests {
+        let found = keys(of: bucket, in: view).compactMap { self[$0] }
         for row in found { budget.noteRead(row.bytes.count) }
         let entries = found.map { row in
             let digest = hasher.digest(row)
@@ -96,28 +100,32 @@ extension MemoryReplica {
     }
 
     /// Compares a peer's digests with the rows here: which rows to send, and which to ask for.
-    package func compare(_ theirs: [BucketDigests], limit: ReadLimit) -> Comparison {
+    package func compare(_ theirs: [BucketDigests], in view: SiteID? = nil, limit: ReadLimit) -> Comparison {
         var comparison = Comparison(ours: RowBatch(), wanted: [])
         var budget = ReadBudget(limit)
         for their in theirs where comparison.ours.bucketCount == 0 || !budget.isSpent {
-            let our = digests(their.bucket, &budget).entries.filter { their.span.contains($0.keyHash) }
+            let our = digests(their.bucket, in: view, &budget).entries.filter { their.span.contains($0.keyHash) }
             let theirHashes = Dictionary(their.entries.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
             let ourHashes = Dictionary(our.map { ($0.keyHash, $0.rowHash) }) { first, _ in first }
             let send = our.filter { theirHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
-            add(their.bucket, Set(send), to: &comparison.ours, &budget)
+            add(their.bucket, Set(send), in: view, to: &comparison.ours, &budget)
             let want = their.entries.filter { ourHashes[$0.keyHash] != $0.rowHash }.map(\.keyHash)
             if !want.isEmpty { comparison.wanted.append(BucketWant(bucket: their.bucket, keyHashes: want)) }
         }
         return comparison
     }
 
-    private func rows(in bucket: UInt16, with hashes: Set<UInt64>) -> [EncodedRow] {
-        (buckets[bucket] ?? []).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { self[$0] }
+    private func rows(of bucket: UInt16, with hashes: Set<UInt64>, in view: SiteID?) -> [EncodedRow] {
+        keys(of: bucket, in: view).filter { hashes.contains(hasher.keyHash($0)) }.sorted().compactMap { self[$0] }
+    }
+
+    private func keys(of bucket: UInt16, in view: SiteID?) -> [RowKey] {
+        (buckets[bucket] ?? []).filter { $0.isVisible(at: view) }
     }
 
     /// Rows with keys after `after`, in key order, up to `maxBytes`, but at least one.
-    package func page(after: RowKey?, maxBytes: Int) -> RowPage {
-        let later = sortedRows.drop { row in after.map { row.key <= $0 } ?? false }
+    package func page(after: RowKey?, in view: SiteID? = nil, maxBytes: Int) -> RowPage {
+        let later = sortedRows.filter { $0.key.isVisible(at: view) }.drop { row in after.map { row.key <= $0 } ?? false }
         var page: [EncodedRow] = []
         var bytes = 0
         for row in later {
