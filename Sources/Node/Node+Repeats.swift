@@ -14,7 +14,9 @@ extension Node {
     /// The same for the writes of one transaction that have changed nothing. After a failure these are all of them, and
     /// after a repeat its receipt too.
     func cover(_ outcomes: [RecordOutcome], of writes: [RecordWrite], key: IdempotencyKey?) async {
-        if let key, !outcomes.replays.isEmpty { return await cover(outcomes.replays.map(\.key) + [key.receipt]) }
+        if let key, case let replayed = outcomes.replays.map(\.key), !replayed.isEmpty {
+            return await cover(replayed + [(key.writing(replayed) ?? key).receipt])
+        }
         // A record that was found by its key may have another id than the write.
         if case .exists(let row)? = outcomes.last { return await cover(writes.map(\.key) + [row.key]) }
         guard outcomes.last?.isFailure != true else { return await cover(writes.map(\.key)) }
@@ -46,6 +48,12 @@ extension NodeError {
         RequestFault(message: "expected a new key, since another request has used this one", location: keyLocation)
     ])
 
+    static let severalSites = NodeError(faults: [
+        RequestFault(
+            message: "expected records of one site at most; send a request with a key of its own for each site",
+            location: keyLocation)
+    ])
+
     static let incompleteRepeat = NodeError(
         .unavailable, "the first request with this key has succeeded, and only a part of it has reached this node")
 
@@ -55,6 +63,7 @@ extension NodeError {
         switch rejection.cause {
         case .reusedKey: self = .reusedKey
         case .incompleteRepeat: self = .incompleteRepeat
+        case .severalSites: self = .severalSites
         default: return nil
         }
     }

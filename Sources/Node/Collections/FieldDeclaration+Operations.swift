@@ -54,6 +54,7 @@ extension RecordRules {
             NodeError(.full, "the limit for the records of one user is \(most); delete some first")
         case .reusedKey: .reusedKey
         case .incompleteRepeat: .incompleteRepeat
+        case .severalSites: .severalSites
         case .tooLarge: NodeError(.full, "the set \(name) is full: it may have \(FieldValue.maxBytes) bytes as JSON")
         case .awaitsReplicas(let names):
             NodeError(

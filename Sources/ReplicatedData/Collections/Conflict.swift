@@ -22,6 +22,8 @@ package struct Conflict: Hashable, Sendable {
     private static let seenName: ArraySlice<UInt8> = ArraySlice("seen".utf8)
     /// The deleter of a withdrawn conflict.
     private static let withdrawer: String = "correction"
+    /// A further deleter, if the reason is a receipt that not all holders of the conflict get.
+    private static let siteWithdrawer: String = "receipt of a site"
 
     package let key: RowKey
     /// The stored name of the field.
@@ -88,8 +90,18 @@ package struct Conflict: Hashable, Sendable {
         var bytes: [UInt8] = Array(field) + [0] + key.text.utf8
         stamp.append(to: &bytes)
         let (age, hash): (UInt64, UInt128) = (~stamp.time.rawValue | 1 << 63, SipHash(key0: 0, key1: 0).hash(bytes))
-        let id: String = Self.idPrefix(of: key.collection) + String(UInt128(age) << 64 | hash >> 64, radix: 16)
-        return RowKey(.record, ByteString("\(Self.collection)/\(id)"))
+        return Self.ownKey(numbered: UInt128(age) << 64 | hash >> 64, of: key)
+    }
+
+    /// The `ownKey` of a conflict of this record. It has the site of the record.
+    package static func ownKey(numbered number: UInt128, of record: RowKey) -> RowKey {
+        let id: String = idPrefix(of: record.collection) + String(number, radix: 16)
+        return RowKey(.record, ByteString("\(collection)/\(id)")).appending(site: record.siteName)
+    }
+
+    /// The number in such a key.
+    package static func number(in ownKey: RowKey, of record: RowKey) -> UInt128? {
+        UInt128(ownKey.id.dropFirst(idPrefix(of: record.collection).count).prefix { $0 != "@" }, radix: 16)
     }
 
     /// The create of the conflict's own record. A set that has outgrown a value is left out. The values are
@@ -117,9 +129,14 @@ package struct Conflict: Hashable, Sendable {
     package var dismissal: RecordWrite { RecordWrite(.patch, ownKey, [0, 2, 3, 6, 7].map { (Self.names[$0], .null) }) }
 
     /// Deletes the own record of a conflict that has turned out to be none. Another finder may know better, and list it again.
-    static func withdrawal(of own: UserRecord, by node: NodeID) -> UserRecord {
-        own.swept(by: node).naming(deleter: withdrawer)
+    static func withdrawal(of own: UserRecord, by node: NodeID, forSiteReceipt: Bool = false) -> UserRecord {
+        let tombstone: UserRecord = own.swept(by: node).naming(deleter: withdrawer)
+        return forSiteReceipt ? tombstone.naming(deleter: siteWithdrawer) : tombstone
     }
+
+    /// Whether the conflict of a shared record was withdrawn because of a site's receipt. Other sites never get that
+    /// receipt. If they listed the conflict again, the hub would withdraw it again, and so on.
+    static func isWithdrawnForSiteReceipt(_ own: UserRecord) -> Bool { own.isDeleted(by: siteWithdrawer) }
 
     /// Whether a conflict's own record is such a tombstone.
     package static func isWithdrawn(_ own: UserRecord?) -> Bool { own?.isDeleted(by: withdrawer) == true }

@@ -23,6 +23,8 @@ package struct FieldRejection: Error, Hashable, Sendable {
         case reusedKey
         /// The node has a part of the request's first execution, and cannot carry out the rest.
         case incompleteRepeat
+        /// A request with an `IdempotencyKey` writes records of two sites.
+        case severalSites
     }
 
     /// The stored name of the field; empty if the cause is the whole record.

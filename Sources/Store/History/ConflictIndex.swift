@@ -8,14 +8,12 @@ final class ConflictIndex: Sendable {
     struct Entry: Hashable, Sendable {
         /// The hash of the record's key, which takes less memory than the key.
         fileprivate let record: Int
-        /// The id of the conflict's own record, without its prefix.
+        /// The id of the conflict's own record, without its prefix and its site.
         fileprivate let number: UInt128
 
         /// `nil` for a dismissed conflict, and for any other record.
         init?(_ own: UserRecord?) {
-            guard let own, let conflict = Conflict(own),
-                let number = UInt128(
-                    own.key.id.dropFirst(Conflict.idPrefix(of: conflict.key.collection).count), radix: 16)
+            guard let own, let conflict = Conflict(own), let number = Conflict.number(in: own.key, of: conflict.key)
             else { return nil }
             record = conflict.key.hashValue
             self.number = number
@@ -43,8 +41,7 @@ final class ConflictIndex: Sendable {
     /// The keys after `last` of the own records of the conflicts that a record may have, ascending.
     func candidates(of key: RowKey, after last: RowKey?) -> some Sequence<RowKey> {
         let all: [UInt128] = numbers.update { $0[key.hashValue] } ?? []
-        let prefix: String = all.isEmpty ? "" : "\(Conflict.collection)/\(Conflict.idPrefix(of: key.collection))"
-        let ownKey: (UInt128) -> RowKey = { RowKey(.record, ByteString(prefix + String($0, radix: 16))) }
+        let ownKey: (UInt128) -> RowKey = { Conflict.ownKey(numbered: $0, of: key) }
         let start: Int = last.map { last in all.count(ofFirst: { ownKey($0) <= last }) } ?? 0
         return all[start...].lazy.map(ownKey)
     }

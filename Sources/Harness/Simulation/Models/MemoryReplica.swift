@@ -144,6 +144,7 @@ package struct MemoryReplica: Replica, Sendable {
 
     /// The same for a request that may have a key. Its receipt is the last of the rows.
     mutating func write(_ writes: [RecordWrite], key: IdempotencyKey?, at wall: WallReading) -> Written {
+        let key: IdempotencyKey? = key?.writing(writes.map(\.key)) ?? key
         if without.contains(.completion), let key, self[key.receipt] != nil { return ([], true) }
         let written: Written = store(writes, key: key, at: wall)
         correctionTime = wall

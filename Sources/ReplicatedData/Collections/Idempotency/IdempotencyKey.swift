@@ -5,8 +5,10 @@ package struct IdempotencyKey: Hashable, Sendable {
     /// How long a receipt lasts. A repeat whose record exists needs none.
     package static let lifeMilliseconds: Int64 = 7 * 86_400_000
 
-    /// The key of the `Receipt`. It depends on the caller and the client's key.
-    package let receipt: RowKey
+    /// The key of the `Receipt` if the request writes only shared records. It depends on the caller and the client's key.
+    private let sharedReceipt: RowKey
+    /// See `writing`.
+    private var siteName: String?
     /// Depends on these, and on the request.
     package let fingerprint: UInt64
     /// How long its receipt lasts. Only a simulation with shorter days changes this.
@@ -17,20 +19,38 @@ package struct IdempotencyKey: Hashable, Sendable {
     /// - Parameter tick: ids and receipts begin with it, so that those of one client are neighbours in the file.
     package init(hashOfKey hash: UInt128, fingerprint: UInt64, tick: UInt64? = nil) {
         let number: UInt128 = tick.map { UInt128($0 >> 12) << 80 | hash >> 48 } ?? hash
-        receipt = RowKey(.record, ByteString(Receipt.prefix + number.uuidText))
+        sharedReceipt = RowKey(.record, ByteString(Receipt.prefix + number.uuidText))
         self.fingerprint = fingerprint
         self.tick = tick
     }
 
+    /// The key of the `Receipt`.
+    package var receipt: RowKey { sharedReceipt.appending(site: siteName) }
+
+    /// The key of a request that writes these records; `nil`: they are of two sites.
+    ///
+    /// A receipt names its records, so it belongs to their site. The executing node has no say in that, since the
+    /// receipts of two executions have to merge.
+    package func writing(_ records: some Sequence<RowKey>) -> IdempotencyKey? {
+        var key: IdempotencyKey = self
+        for record in records {
+            guard let name = record.siteName else { continue }
+            guard key.siteName == nil || key.siteName == name else { return nil }
+            key.siteName = name
+        }
+        return key
+    }
+
     /// The id of a new record, for a write that names none. Each execution of the request gets the same one, so their
-    /// records merge. Stored receipts do not depend on this, but nodes of two releases have to agree.
+    /// records merge. Stored receipts do not depend on this, but nodes of two releases have to agree. The id of a
+    /// site's record has the site before this.
     ///
     /// - Parameters:
     ///   - index: the place of the write in its batch.
     ///   - scope: see `RecordWrite.idScope`.
     package func recordID(at index: Int, scope: ArraySlice<UInt8> = []) -> String {
         let seed = SipHash(key0: fingerprint, key1: UInt64(index))
-        let hash: UInt128 = seed.hash(Array(receipt.text.utf8) + scope)
+        let hash: UInt128 = seed.hash(Array(sharedReceipt.text.utf8) + scope)
         let start: UInt64 = tick.map { $0 &+ UInt64(index) } ?? UInt64(truncatingIfNeeded: hash >> 64)
         let version: UInt64 = tick == nil ? 8 : 7
         return UInt128(uuidVersion: version, start: start, end: UInt64(truncatingIfNeeded: hash)).uuidText

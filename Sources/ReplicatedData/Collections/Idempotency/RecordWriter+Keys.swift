@@ -31,7 +31,8 @@ extension RecordWriter {
     package func plan(_ writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey?) throws(Failure)
         -> RecordPlan<Stored>
     {
-        guard let key else { return try plan(writes, mode: mode) }
+        guard let asked = key else { return try plan(writes, mode: mode) }
+        guard let key = asked.writing(writes.lazy.map(\.key)) else { return RecordPlan(rejecting: .severalSites) }
         let found: (stored: Stored, row: EncodedRow)? = try record(key.receipt)
         let isAlive: Bool = found?.row.record?.isAlive(at: wallReading.confirmedMilliseconds) == true
         let all: [Receipt.Effect] = Receipt(isAlive ? found?.row.record : nil).effects
@@ -85,7 +86,9 @@ extension RecordWriter {
         }
         for (index, _) in effect.steps where index < progress.writes.count && progress.writes[index].hasGeneratedID {
             let scope: ArraySlice<UInt8> = progress.writes[index].idScope
-            guard scope.isEmpty || key.recordID(at: index, scope: scope) == effect.key.id else { return false }
+            guard scope.isEmpty || effect.key.sibling(id: key.recordID(at: index, scope: scope)) == effect.key else {
+                return false
+            }
             progress.writes[index].key = effect.key
             progress.writes[index].hasGeneratedID = false
         }
@@ -102,7 +105,7 @@ extension RecordWriter {
             guard write.action.mayCreate else { continue }
             if write.hasGeneratedID {
                 let id: String = key.recordID(at: index, scope: write.idScope)
-                progress.writes[index].key = RowKey(.record, ByteString(write.key.collection + "/" + id))
+                progress.writes[index].key = write.key.sibling(id: id)
             }
             guard let row = try record(progress.writes[index].key)?.row, let stored = row.record else { continue }
             let created: Stamp? = stored.creation(by: key.fingerprint)

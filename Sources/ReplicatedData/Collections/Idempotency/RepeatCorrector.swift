@@ -127,7 +127,9 @@ extension RepeatCorrector {
                 }
                 requests += listed
             }
-            for effects in requests { try withdrawConflicts(of: key, among: effects) }
+            for receipt in receipts {
+                for effects in read[receipt]?[key] ?? [] { try withdrawConflicts(of: key, among: effects, in: receipt) }
+            }
             try correct(record, after: replaced[key], by: requests)
         }
     }
@@ -186,7 +188,9 @@ extension RepeatCorrector {
             for own in keys { found += [try latest(own)?.row.record].compactMap(\.self) }
             // Another node may have withdrawn a conflict that was none in its own merges.
             let isNew: Bool = !listed.contains { remerge.isSame($0, conflict) && isStanding($0) }
-            if found.allSatisfy(Conflict.isWithdrawn), isNew || !found.isEmpty {
+            let lacksReceipt: Bool =
+                executions[conflict.stamp] == nil && found.contains(where: Conflict.isWithdrawnForSiteReceipt)
+            if found.allSatisfy(Conflict.isWithdrawn), !lacksReceipt, isNew || !found.isEmpty {
                 try keep(conflict, of: versions, at: arrived)
             }
             if isNew { new.append(conflict) }
@@ -214,13 +218,14 @@ extension RepeatCorrector {
         return found.sorted { $0.effect.date < $1.effect.date }
     }
 
-    private mutating func withdraw(_ key: RowKey) throws(Failure) {
+    private mutating func withdraw(_ key: RowKey, forSiteReceipt: Bool = false) throws(Failure) {
         guard let (stored, row) = try latest(key), let own = row.record, Conflict(own) != nil else { return }
-        try store(correction: EncodedRow(Conflict.withdrawal(of: own, by: nodeID)), over: stored)
+        let tombstone: UserRecord = Conflict.withdrawal(of: own, by: nodeID, forSiteReceipt: forSiteReceipt)
+        try store(correction: EncodedRow(tombstone), over: stored)
     }
 
     /// The value of a request is no conflict if the winner had seen any execution. Otherwise it is listed once, for the last.
-    private mutating func withdrawConflicts(of key: RowKey, among effects: [Receipt.Effect]) throws(Failure) {
+    private mutating func withdrawConflicts(of key: RowKey, among effects: [Receipt.Effect], in receipt: RowKey) throws(Failure) {
         var needless: Set<RowKey> = []
         for effect in effects.reversed() {
             for own in try keys(startingWith: Conflict.keyPrefix(of: key.collection, at: effect.stamp.time)) {
@@ -228,7 +233,7 @@ extension RepeatCorrector {
                     continue
                 }
                 if needless.contains(own) || conflict.wasSeen(among: effects) {
-                    try withdraw(own)
+                    try withdraw(own, forSiteReceipt: receipt.site != key.site)
                 } else if conflict.stamp == effect.stamp {
                     needless.formUnion(conflict.twins(among: effects).map(\.ownKey))
                 }
