@@ -81,7 +81,8 @@ extension Store {
             return try await readers.read(.walk) { (reader) throws(StoreError) in
                 // On a slow disk a whole page would outlast the peer's patience.
                 let start: ContinuousClock.Instant = .now
-                return .page(try reader.page(after: after, in: view, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
+                return .page(
+                    try reader.page(after: after, in: view, maxBytes: maxBytes) { (.now - start) / .seconds(1) })
             }
         case .topSums, .digests, .compare, .rows, .rest:
             return try await readers.read(.walk) { [rows] (reader) throws(StoreError) in

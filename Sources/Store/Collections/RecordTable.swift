@@ -324,7 +324,8 @@ extension RecordTable {
         if try connection.integer("PRAGMA user_version") < version {
             try connection.execute("PRAGMA user_version = \(version)")
         }
-        try connection.execute("INSERT OR IGNORE INTO collection VALUES ('\(GCRecord.mark(ofFormat: version))', x'', 0)")
+        try connection.execute(
+            "INSERT OR IGNORE INTO collection VALUES ('\(GCRecord.mark(ofFormat: version))', x'', 0)")
     }
 }
 

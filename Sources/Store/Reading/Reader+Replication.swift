@@ -69,7 +69,9 @@ extension Reader {
         }
     }
 
-    func rows(at places: [RowPlace], in view: SiteID?, _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError) -> RowBatch {
+    func rows(at places: [RowPlace], in view: SiteID?, _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError)
+        -> RowBatch
+    {
         try snapshot { () throws(StoreError) in
             var batch = RowBatch()
             var budget = ReadBudget(limit)
@@ -105,7 +107,9 @@ extension Reader {
     }
 
     /// Rows and tombstones, in key order. `timeShare`: see `PageScan`.
-    func page(after: RowKey?, in view: SiteID?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 }) throws(StoreError) -> RowPage {
+    func page(after: RowKey?, in view: SiteID?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 })
+        throws(StoreError) -> RowPage
+    {
         try snapshot { () throws(StoreError) in
             var scan: PageScan = PageScan(self, in: view, maxBytes: maxBytes, timeShare: timeShare)
             if after?.kind != .record { try scan.add(.todo, after: after) }

@@ -36,7 +36,8 @@ struct IndexedRows: Sendable {
         case .rows(let wants, let limit):
             let (buckets, hasher) = buckets(wants.map(\.bucket), in: view, limit)
             return .rows(try reader.rows(wants, buckets, limit, hasher))
-        case .rest(let places, let limit): return .rest(try reader.rows(at: places, in: view, limit, shared.cluster.hasher))
+        case .rest(let places, let limit):
+            return .rest(try reader.rows(at: places, in: view, limit, shared.cluster.hasher))
         case .page(let after, let maxBytes): return .page(try reader.page(after: after, in: view, maxBytes: maxBytes))
         }
     }

@@ -398,7 +398,9 @@ final class SQLiteDatabase: NodeDatabase {
             return store.write(write.recordWrites, key: write.keyed?.key, arrival: arrival) {
                 [unowned self] result, attempts in
                 for key in write.batch { contents.noteChange(of: key) }
-                if let key = write.keyed?.key.writing(write.recordWrites.map(\.key)) { contents.noteChange(of: key.receipt.text) }
+                if let key = write.keyed?.key.writing(write.recordWrites.map(\.key)) {
+                    contents.noteChange(of: key.receipt.text)
+                }
                 if case .success(let outcomes) = result, !outcomes.replays.isEmpty,
                     attempts.suffix(outcomes.count).allSatisfy({ $0.after == nil })
                 {

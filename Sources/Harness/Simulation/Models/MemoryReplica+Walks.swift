@@ -4,7 +4,8 @@ internal import Transport
 /// The answers to the questions of walks.
 extension MemoryReplica {
     /// Answers any question of a walk. `view`, here and below: see `StoreQuestion.inView`.
-    package mutating func answer(_ question: StoreQuestion, in view: SiteID? = nil, at wall: WallReading) -> StoreAnswer {
+    package mutating func answer(_ question: StoreQuestion, in view: SiteID? = nil, at wall: WallReading) -> StoreAnswer
+    {
         switch question {
         case .inView(let site, let question): return answer(question, in: site, at: wall)
         case .merge(let incoming, let floor), .backfill(let incoming, let floor, _):
@@ -125,7 +126,8 @@ extension MemoryReplica {
 
     /// Rows with keys after `after`, in key order, up to `maxBytes`, but at least one.
     package func page(after: RowKey?, in view: SiteID? = nil, maxBytes: Int) -> RowPage {
-        let later = sortedRows.filter { $0.key.isVisible(at: view) }.drop { row in after.map { row.key <= $0 } ?? false }
+        let later = sortedRows.filter { $0.key.isVisible(at: view) }.drop { row in after.map { row.key <= $0 } ?? false
+        }
         var page: [EncodedRow] = []
         var bytes = 0
         for row in later {

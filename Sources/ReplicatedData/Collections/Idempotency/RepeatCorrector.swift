@@ -225,7 +225,9 @@ extension RepeatCorrector {
     }
 
     /// The value of a request is no conflict if the winner had seen any execution. Otherwise it is listed once, for the last.
-    private mutating func withdrawConflicts(of key: RowKey, among effects: [Receipt.Effect], in receipt: RowKey) throws(Failure) {
+    private mutating func withdrawConflicts(of key: RowKey, among effects: [Receipt.Effect], in receipt: RowKey)
+        throws(Failure)
+    {
         var needless: Set<RowKey> = []
         for effect in effects.reversed() {
             for own in try keys(startingWith: Conflict.keyPrefix(of: key.collection, at: effect.stamp.time)) {
