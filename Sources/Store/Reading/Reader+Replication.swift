@@ -69,7 +69,7 @@ extension Reader {
         }
     }
 
-    func rows(at places: [RowPlace], in view: SiteID?, _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError)
+    func rows(at places: [RowPlace], in view: SiteID? = nil, _ limit: ReadLimit, _ hasher: RowHasher) throws(StoreError)
         -> RowBatch
     {
         try snapshot { () throws(StoreError) in
@@ -107,7 +107,7 @@ extension Reader {
     }
 
     /// Rows and tombstones, in key order. `timeShare`: see `PageScan`.
-    func page(after: RowKey?, in view: SiteID?, maxBytes: Int, timeShare: @escaping () -> Double = { 0 })
+    func page(after: RowKey?, in view: SiteID? = nil, maxBytes: Int, timeShare: @escaping () -> Double = { 0 })
         throws(StoreError) -> RowPage
     {
         try snapshot { () throws(StoreError) in
