@@ -61,7 +61,7 @@ struct ConvergenceTests {
     @Test("With 40 nodes, too many to reach directly, a write is everywhere within 1 s despite 1 % loss")
     func epidemic() {
         let world = started(40, .udp, faults: "none", rate: ["loss": 0.01])
-        world.spread = Spread(nodeCount: 40)
+        world.spread = Spread()
         for index in 0..<40 {
             world.write(.create(text: "x"), key: "from \(index)", on: index)
             world.run(until: world.now + .milliseconds(50))

@@ -12,7 +12,7 @@ struct SimulateRunCommand: AsyncParsableCommand {
         commandName: "run", abstract: "Run seeds under faults and check every promise. This is the default.",
         helpNames: CommandLineNames.help)
 
-    @Option(help: "Number of nodes, or a range such as 3..9.") var nodes = "3"
+    @Option(help: "Number of nodes, or a range such as 3..9. (default: 3, or 6 with --separate-sites)") var nodes: String?
     @Option(help: "The seed from which everything follows.") var seed: UInt64 = 1
     @Option(help: "Many seeds, such as 1..1000.") var seeds: String?
     @Option(help: "Minutes of virtual time with faults.") var minutes = 1.0
@@ -33,13 +33,17 @@ struct SimulateRunCommand: AsyncParsableCommand {
     ) var without: [String] = []
     @Flag(help: "Give all nodes the profile wan.") var wan: Bool = false
     @Flag(help: "Make the first node the hub of all. The next two share a site.") var hub: Bool = false
+    @Flag(help: "Like --hub, but each site replicates only with the hub, and has records of its own.")
+    var separateSites: Bool = false
     @Flag(help: "Print every seed, not only those that fail.") var verbose = false
     @Flag(help: "With one seed: print whatever happens in it.") var watch = false
+
+    private var nodeCountText: String { nodes ?? (separateSites ? "6" : "3") }
 
     func run() async throws {
         let plan = try makePlan()
         let range = try seeds.map(Self.range) ?? seed...seed
-        let nodeRange = try Self.range(nodes)
+        let nodeRange = try Self.range(nodeCountText)
         guard Self.nodeCounts.contains(nodeRange.lowerBound), Self.nodeCounts.contains(nodeRange.upperBound) else {
             throw ValidationError("--nodes must be 1 to \(Self.nodeCounts.upperBound)")
         }
@@ -94,7 +98,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
         plan.chaosTime = .milliseconds(Int64(minutes * 60_000))
         plan.writesPerSecond = writes
         if wan { plan.useWideAreaProfile() }
-        plan.options.hasHub = hub
+        plan.options.hasHub = hub || separateSites
+        plan.options.hasSeparateSites = separateSites
         plan.options.without = try SimulateCommand.mechanisms(without)
         return plan
     }
@@ -143,8 +148,9 @@ struct SimulateRunCommand: AsyncParsableCommand {
     }
 
     private func replayArguments(seed: UInt64) -> String {
-        var words = ["--nodes \(nodes)", "--seed \(seed)", "--minutes \(minutes)", "--faults \(faults)"]
+        var words = ["--nodes \(nodeCountText)", "--seed \(seed)", "--minutes \(minutes)", "--faults \(faults)"]
         words += rate.map { "--rate \($0)" } + (wan ? ["--wan"] : []) + (hub ? ["--hub"] : [])
+        if separateSites { words.append("--separate-sites") }
         words +=
             ["--transport \(transport)", "--store \(store)", "--writes \(writes)"] + without.map { "--without \($0)" }
         return words.joined(separator: " ")

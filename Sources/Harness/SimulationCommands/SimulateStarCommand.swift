@@ -19,6 +19,7 @@ struct SimulateStarCommand: AsyncParsableCommand {
     @Option(help: "Minutes of virtual time without sales.") var idleMinutes: Int = 30
     @Option(help: "Minutes of virtual time with sales.") var sellingMinutes: Int = 2
     @Flag(help: "Name no hub, so that all nodes talk to each other.") var mesh: Bool = false
+    @Flag(help: "Keep each shop's sales and stock at that shop and the office.") var separateSites: Bool = false
     @Option(help: SimulateCommand.transportHelp) var transport: String = SimulateCommand.transports[0]
     @Option(help: "The seed from which everything follows.") var seed: UInt64 = 1
 
@@ -27,6 +28,7 @@ struct SimulateStarCommand: AsyncParsableCommand {
         guard counts.allSatisfy((1...1_000).contains) else {
             throw ValidationError("--shops must be numbers from 1 to 1000, such as 4,12")
         }
+        guard !mesh || !separateSites else { throw ValidationError("--separate-sites needs a hub, so omit --mesh") }
         guard (0.1...3_600).contains(period) else { throw ValidationError("--period must be 0.1 to 3600") }
         guard [idleMinutes, sellingMinutes].allSatisfy((1...1_440).contains) else {
             throw ValidationError("--idle-minutes and --selling-minutes must be 1 to 1440")
@@ -35,13 +37,13 @@ struct SimulateStarCommand: AsyncParsableCommand {
         let phases: [(name: String, length: Duration, period: Duration?)] = [
             ("idle", .seconds(60 * idleMinutes), nil), ("selling", .seconds(60 * sellingMinutes), .seconds(period)),
         ]
-        let text: String = try await Blocking.run { [mesh, seed] in
+        let text: String = try await Blocking.run { [mesh, separateSites, seed] in
             var table = MarkdownTable([
                 "shops", "state", "a shop, MB a day", "the office, MB a day", "a shop's commits a minute",
                 "reconciliations", "slowest sale, s",
             ])
             for count in counts {
-                let study = StarStudy(shopCount: count, hasHub: !mesh, transport: transport, seed: seed)
+                let study = StarStudy(shopCount: count, hasHub: !mesh, hasSeparateSites: separateSites, transport: transport, seed: seed)
                 for phase in phases {
                     let found: StarStudy.Finding = study.run(for: phase.length, sellingEvery: phase.period)
                     table.add([

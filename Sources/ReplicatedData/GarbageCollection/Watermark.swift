@@ -132,7 +132,7 @@ package struct Watermark: Hashable, Sendable {
     var knownSites: Set<SiteID> { lagging.isEmpty ? sites : sites.union(lagging.keys) }
 
     /// This watermark for the shared rows alone.
-    var shared: Self {
+    package var shared: Self {
         var watermark: Self = self
         (watermark.sites, watermark.lagging) = ([], [:])
         return watermark

@@ -233,8 +233,8 @@ extension ClientLedger {
         }
     }
 
-    /// What is wrong with a replica: the first fault of each kind.
-    func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard()) -> [(
+    /// What is wrong with a replica: the first fault of each kind. `holds`: whether it is to have the row of a key.
+    func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard(), holds: (ByteString) -> Bool = { _ in true }) -> [(
         checker: Violation.Checker, detail: String
     )] {
         var faults: [(checker: Violation.Checker, detail: String)] = []
@@ -242,7 +242,7 @@ extension ClientLedger {
             if !faults.contains(where: { $0.checker == checker }) { faults.append((checker, detail)) }
         }
         let rows = replica.rows
-        for key in todos.keys.sorted() {
+        for key in todos.keys.sorted() where holds(key) {
             guard let todo = todos[key], !graveyard.isContested(key, Self.latest(todo.presence)?.stamp ?? .least) else {
                 continue
             }

@@ -30,7 +30,9 @@ struct Graveyard {
     var expectsGuests = false
 
     /// `creates`: those of this key that a replica of the round had stored.
-    mutating func bury(_ tombstone: Row, with creates: [Create], under floor: Watermark) {
+    mutating func bury(_ tombstone: Row, with creates: [Create], under whole: Watermark) {
+        // No node needs the floor for the rows of other sites to keep this one out.
+        let floor: Watermark = SiteKeys.site(of: tombstone.key).map { whole.restricted(to: SiteID($0)) } ?? whole.shared
         if !hasEnded(tombstone.key, tombstone.presence.stamp) { graves[tombstone.key] = (tombstone, floor) }
         // Two parts of a cluster may collect one delete, each with other edits.
         if let grave = graves[tombstone.key], grave.tombstone.presence == tombstone.presence {

@@ -70,7 +70,7 @@ extension World {
 
     /// After the healing: each write under a presumed end was deleted, has expired, or is in a rescued copy.
     func checkPresumedEnds() {
-        let rows: [EncodedRow] = present[0].replica.sortedRows
+        let rows: [EncodedRow] = reference.replica.sortedRows
         for node in present { noteRescues(among: rows, on: node) }
         let latest: Int64 = max(ledger.latestMilliseconds, trueMilliseconds)
         for record in rows.compactMap(\.record) where record.isEndPresumed {

@@ -66,7 +66,7 @@ extension World {
 
     /// After the healing.
     func checkTraces() {
-        let rows: [ByteString: EncodedRow] = present[0].replica.rows
+        let rows: [ByteString: EncodedRow] = reference.replica.rows
         for (key, texts) in traces.texts.sorted(by: { $0.key < $1.key }) {
             for text in texts where !lives.hasExpired(text, of: key) && !hasExpiredOutside(text, of: key) {
                 checkTrace(of: text, key, in: rows)

@@ -23,6 +23,8 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
         case falseSuspicion = "false suspicion"
         /// A node has members or writes of another cluster.
         case merged = "merged clusters"
+        /// A separate site has got a key of another one, or a message of replication that is not from its hub.
+        case separation
         /// Some node does not see all others as alive, or is not open and synced, although everything has been well.
         case notWhole = "not whole"
         /// A node shows less than it has shown before, or than it has told a client.

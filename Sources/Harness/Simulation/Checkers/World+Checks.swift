@@ -98,11 +98,10 @@ extension World {
 
     // MARK: Data
 
-    /// All nodes have the same root and the same floor.
+    /// All nodes have the same root and the same floor, for the rows that they hold.
     package var areEqual: Bool {
-        let first = present[0].replica
-        return present.allSatisfy {
-            $0.replica.summary == first.summary && $0.replica.gc.state.watermark == first.gc.state.watermark
+        present.allSatisfy {
+            $0.replica.summary == dueSummary(of: $0) && $0.replica.gc.state.watermark == dueWatermark(of: $0)
         }
     }
 
@@ -120,18 +119,18 @@ extension World {
         checkRepeats()
         checkTallies()
         checkTraces()
-        for (write, excuse) in ledger.contestedLosses(in: present[0].replica, graveyard) {
+        for (write, excuse) in ledger.contestedLosses(in: reference.replica, graveyard) {
             excuses.exempt(write, excuse)
         }
         for check in sessions.endings { check(self) }
         for node in present {
-            for fault in ledger.faults(of: node.replica, graveyard) {
+            for fault in ledger.faults(of: node.replica, graveyard, holds: node.holds) {
                 violate(fault.checker, "\(node.name): \(fault.detail)")
             }
-            let isEqual = node.replica.rows == present[0].replica.rows
-            let hasEqualRoot = node.replica.summary == present[0].replica.summary
-            if !isEqual { violate(.notEqual, "\(node.name) and \(present[0].name)") }
-            if isEqual != hasEqualRoot { violate(.fingerprint, "\(node.name) and \(present[0].name)") }
+            let isEqual = node.replica.rows == reference.replica.rows.filter { node.holds($0.key) }
+            let hasEqualRoot = node.replica.summary == dueSummary(of: node)
+            if !isEqual { violate(.notEqual, "\(node.name) and \(reference.name)") }
+            if isEqual != hasEqualRoot { violate(.fingerprint, "\(node.name) and \(reference.name)") }
         }
     }
 
@@ -206,12 +205,21 @@ extension World {
         nodes.filter { $0.index != index && !$0.isCopy && $0.process?.core.replication.isSynced == true }
     }
 
+    /// The nodes by which this one may become synced. A hub is synced for one site before it has the rows of all others.
+    func provers(of index: Int) -> [SimulatedNode] {
+        let open: [SimulatedNode] = openNodes(besides: index).filter(nodes[index].replicates)
+        guard hasSeparateSites, !open.isEmpty, reference.index != index, !open.contains(where: { $0 === reference }),
+            reference.process?.core.replication.isReady == true
+        else { return open }
+        return open + [reference]
+    }
+
     /// What all open nodes have now, with the least stamp of each register. A node that starts now needs this much
     /// before it may say that it is synced.
     func heldByAllOpen(besides index: Int) -> [ByteString: PromisedRow] {
-        let open = openNodes(besides: index)
+        let open = provers(of: index)
         guard let first = open.first else { return [:] }
-        return first.replica.rows.compactMapValues { encoded in
+        return first.replica.rows.filter { nodes[index].holds($0.key) }.compactMapValues { encoded in
             let row = encoded.latestTodo
             var least = PromisedRow(row)
             for node in open.dropFirst() {
@@ -225,7 +233,7 @@ extension World {
     /// A node that has just opened may become the donor of nodes that are still starting, and may be slightly behind
     /// the other open ones. So the promises for those nodes are lowered to what it has.
     func lowerPromises(to opened: SimulatedNode) {
-        for node in nodes {
+        for node in nodes where node.replicates(with: opened) {
             guard let process = node.process, process.openSince == nil, node.index != opened.index else { continue }
             process.promised = process.promised.reduce(into: [:]) { lowered, promise in
                 guard let row = opened.replica.rows[promise.key]?.latestTodo else { return }
@@ -292,7 +300,7 @@ extension World {
                 node.process?.core.membership.failedMembers.contains { $0.statusChangedAt > since } == true
             // The manual lets a node with a part of the data wait for a synced donor.
             let donor = nodes.first { donor in
-                donor.index != node.index && !donor.isCopy && donor.hasBeenWell(since: since)
+                donor.index != node.index && node.replicates(with: donor) && !donor.isCopy && donor.hasBeenWell(since: since)
                     && (!node.replica.isBulkLoading || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && donor.process?.openSince.map { $0 <= since } == true

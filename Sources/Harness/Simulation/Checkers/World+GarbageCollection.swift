@@ -60,8 +60,8 @@ extension World {
     /// learn of their deletes only while this process runs and is not evicted.
     private func noteOffer(by node: SimulatedNode, to floor: Watermark) {
         let isTrusted: Bool = node.replica.gc.state.watermark.includes(floor)
-        for create in node.lonelyCreates where node.offers[create] == nil && (isTrusted || !floor.covers(create.stamp))
-        {
+        for create in node.lonelyCreates where node.offers[create] == nil {
+            guard isTrusted || !floor[Things.key(create.key).site].covers(create.stamp) else { continue }
             node.offers[create] = node.epoch
         }
         guard !node.offers.isEmpty, nodes.contains(where: { $0.replica.gc.state.roster.isOut(node.nodeID) }) else {
@@ -201,7 +201,8 @@ extension World {
         // A living receipt is reported as deleted, but any create that the floor has buried later covers it.
         // The filter also refuses a record for an earlier life, which the header does not show.
         let lives: Set<Stamp> = graveyard.mergedLives[.init(key: row.key.text, stamp: row.presenceStamp)] ?? []
-        func isCovered(by floor: Watermark) -> Bool {
+        func isCovered(by whole: Watermark) -> Bool {
+            let floor: Watermark = whole[row.key.site]
             guard Receipt.isKey(row.key) else {
                 return floor.covers(row) || lives.contains { $0 != .least && floor.covers($0) }
             }
@@ -263,20 +264,27 @@ extension World {
     func checkTombstones() {
         guard hasQuickGC, tombstoneRetention ?? .zero < .seconds(30) else { return }
         let limit = present.map { min(reading($0).milliseconds, $0.clock.milliseconds(at: now)) }.min() ?? 0
+        // A site without a replica may return with records that only it has. So a hub that has not followed it keeps them.
+        let isHubNew: Bool = reference.discardedAt != nil
+        func mayStay(_ row: EncodedRow) -> Bool {
+            guard let site = SiteKeys.site(of: row.key.text), !present.contains(where: { $0.place?.site == site })
+            else { return false }
+            return isHubNew || !graveyard.rounds.contains { !$0.floor[SiteID(site)].isEmpty }
+        }
         func isCollected() -> Bool {
             areEqual && areSynced && isQuiet
-                && !present[0].replica.rows.values.contains {
-                    $0.todo.isDeleted && $0.todo.latestStamp.time.milliseconds < limit - 3_000
+                && !reference.replica.rows.values.contains {
+                    $0.todo.isDeleted && $0.todo.latestStamp.time.milliseconds < limit - 3_000 && !mayStay($0)
                 }
         }
         for _ in 0..<240 {
             if isCollected() { return }
             let gone = Set(present.flatMap { $0.replica.gc.state.roster.replicas.map(\.nodeID) })
                 .subtracting(present.map(\.nodeID))
-            for node in gone.sorted() { evict(node, on: present[0].index) }
+            for node in gone.sorted() { evict(node, on: reference.index) }
             run(until: now + .milliseconds(250))
         }
-        violate(.tombstones, "\(present[0].replica.gc.tombstoneCount) are left after a minute")
+        violate(.tombstones, "\(reference.replica.gc.tombstoneCount) are left after a minute")
     }
 }
 

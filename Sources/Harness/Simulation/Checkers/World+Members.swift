@@ -41,7 +41,9 @@ extension World {
                     if id == other.nodeID { dismiss(id) }
                     continue
                 }
-                if side.count * 2 < count, !excuses.isRewound(node.nodeID) {
+                if node.place?.isHub == false {
+                    violate(.eviction, "\(node.name) evicts \(name), though it is not the hub")
+                } else if side.count * 2 < count, !excuses.isRewound(node.nodeID) {
                     violate(.eviction, "\(node.name) evicts \(name) with \(side.count) of \(count) members")
                 }
                 dismiss(id)

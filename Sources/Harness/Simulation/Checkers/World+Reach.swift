@@ -40,7 +40,7 @@ extension World {
                 }
                 guard hasWay else { continue }
                 for row in rows
-                where reader.replica.rows[row.key.text]?.includes(row) != true {
+                where reader.holds(row.key.text) && reader.replica.rows[row.key.text]?.includes(row) != true {
                     // The longer time is enough for a delete, and for the collection of its tombstone.
                     if throughOthers, world.graveyard.hasEnded(row.key.text, row.header.presenceStamp) { continue }
                     world.violate(.lateWrite, "\(reader.name) has not got \(row.key) of node-\(writer) in \(soon)")

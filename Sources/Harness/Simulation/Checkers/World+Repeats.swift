@@ -7,7 +7,7 @@ extension World {
 
     /// After the healing, and before the other checkers of data: those have to know what nodes have corrected.
     func noteCorrections() {
-        repeats.note(merged: Array(present[0].replica.rows.values), in: present[0].replica)
+        repeats.note(merged: Array(reference.replica.rows.values), in: reference.replica)
         for entry in repeats.entries.values {
             for (key, part) in entry.parts { allowCorrections(of: key, after: part) }
             stats.repeatedExecutions += max(0, (entry.parts.values.map(\.writes.count).max() ?? 0) - 1)
@@ -16,7 +16,7 @@ extension World {
 
     /// After the healing.
     func checkRepeats() {
-        let rows: [ByteString: EncodedRow] = present[0].replica.rows
+        let rows: [ByteString: EncodedRow] = reference.replica.rows
         let records: [UserRecord] = rows.values.compactMap(\.record)
         let conflicts: Set<ByteString> = Set(records.compactMap { Conflict($0)?.key.text })
         for entry in repeats.entries.values.sorted(by: { $0.request.number < $1.request.number }) {
@@ -130,7 +130,7 @@ extension World {
 
     /// Why the nodes cannot know of all executions. A receipt is a record of its request's batch.
     private func excuse(forReceiptOf entry: Entry) -> Excuse? {
-        let rows: [ByteString: EncodedRow] = present[0].replica.rows
+        let rows: [ByteString: EncodedRow] = reference.replica.rows
         let isTorn: Bool = entry.parts.contains { key, part in
             part.writes.contains {
                 entry.lostOrigins.contains($0.stamp.origin) && rows[key]?.record?.settles($0) == true

@@ -45,7 +45,7 @@ struct SessionLedger {
 extension World {
     /// The node serves a request with the token of this chain now.
     func checkToken(of chain: Sessions.Chain, on node: SimulatedNode) {
-        for row in chain.rows {
+        for row in chain.rows where node.holds(row.key.text) {
             guard let found = node.replica.read(row.key.text), !has(row, found.row) else { continue }
             let excuse: Excuse? =
                 excuses.unreliable[row.header.latestStamp.origin] ?? excuses.forgottenKeys[row.key.text]
@@ -59,14 +59,16 @@ extension World {
     func checkConcern(
         _ concern: WriteConcern, _ end: Wait.End, of row: EncodedRow, since began: EngineInstant, on node: SimulatedNode
     ) {
+        // A separate site counts itself and the hub, and the hub counts those that hold the row.
+        func counts(_ other: SimulatedNode) -> Bool { node.replicates(with: other) && other.holds(row.key.text) }
         func holds(_ other: SimulatedNode) -> Bool {
-            other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text])
+            counts(other) && (other.discardedAt ?? .zero >= began || has(row, other.replica.rows[row.key.text]))
         }
         // A machine that has got a copy or another node id meanwhile has confirmed with two databases.
         let copies: Int = nodes.count {
             ($0.isCopy ? $0.discardedAt : $0.replacedAt) ?? .zero >= began && has(row, $0.replica.rows[row.key.text])
         }
-        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds) + copies, members)
+        let (holders, members): (Int, [SimulatedNode]) = (nodes.count(where: holds) + copies, members.filter(counts))
         let isHit: Bool = excuses.forgottenKeys[row.key.text] != nil
         // Peers may take the write for another one of the same database.
         let isAmbiguous: Bool =

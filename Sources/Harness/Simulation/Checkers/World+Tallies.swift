@@ -7,7 +7,7 @@ extension World {
 
     /// After the healing.
     func checkTallies() {
-        for record in present[0].replica.sortedRows.compactMap(\.record) where !record.isDeleted {
+        for record in reference.replica.sortedRows.compactMap(\.record) where !record.isDeleted {
             let all: [Entry] = (tallies.entries[record.key.text] ?? [:]).values.sorted {
                 $0.tally.amount < $1.tally.amount
             }

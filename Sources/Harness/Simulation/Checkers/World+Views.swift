@@ -68,7 +68,7 @@ extension World {
         else { return }
         let rows = node.replica.rows
         let lacking = old.rows.filter { key, old in
-            rows[key]?.includes(old) != true
+            node.holds(key) && rows[key]?.includes(old) != true
                 && !graveyard.excuses(old.todo)
         }
         guard let key = lacking.keys.min() else { return }

@@ -16,7 +16,8 @@ extension Chaos {
     }
 
     private func rename(_ node: SimulatedNode, in world: World) {
-        guard let process = node.process, !process.isLeaving else { return }
+        // The name of the hub is that of its site, which its database keeps.
+        guard let process = node.process, !process.isLeaving, node.place?.isHub != true else { return }
         world.kill(node.index)
         let name = node.name
         node.rename(isBack: world.chance(0.5))
@@ -86,8 +87,12 @@ extension Chaos {
     /// Stops the target and starts it on a copy of the source's database. Two nodes must not run on copies of one
     /// database, so the operator soon gives the target a new one.
     func copyDatabase(_ world: World) {
-        let (source, target) = pair(world)
-        guard source != target else { return }
+        let (source, other) = pair(world)
+        // A node refuses the database of another separate site.
+        let neighbours: [SimulatedNode] = world.nodes.filter {
+            $0.index != source && $0.place?.site == world.nodes[source].place?.site
+        }
+        guard let target = (neighbours.first { $0.index == other } ?? neighbours.first)?.index else { return }
         world.discardDatabase(of: target, for: nil)
         world.nodes[target].replica = world.copyDisk(of: world.nodes[source])
         world.nodes[target].isCopy = true
@@ -125,7 +130,9 @@ extension World {
         present.contains { isSeed($0.index) && !indices.contains($0.index) }
     }
 
+    /// Separate sites cannot do without their hub, so its operator would replace it.
     fileprivate func goForGood(_ index: Int) {
+        guard nodes[index].place?.isHub != true else { return }
         say("\(nodes[index].name) is gone for good")
         discardDatabase(of: index, for: nil)
         nodes[index].isGone = true

@@ -63,10 +63,11 @@ extension World {
         }
     }
 
-    /// Some changes arrive once more at one node, up to 20 s later. The sender must have met that node.
-    func repeatLate(_ message: [UInt8], from node: SimulatedNode) {
+    /// Some changes arrive once more at one node, up to 20 s later. The sender must have met that node. `peer`: the
+    /// addressee, unless the message is a broadcast.
+    func repeatLate(_ message: [UInt8], from node: SimulatedNode, to peer: PeerAddress? = nil) {
         guard ReplicationMessage.number(of: message[...]) != nil, chance(options.faults.lateChanges) else { return }
-        let (index, sender) = (pick(0..<nodes.count), node.address)
+        let (index, sender) = (peer.flatMap(SimulatedNode.index) ?? pick(0..<nodes.count), node.address)
         let delay = generator.duration(in: .zero...(.seconds(20)))
         guard node.replica.gc.state.roster.knows(nodes[index].nodeID) else { return }
         perform(in: delay) {

@@ -11,7 +11,7 @@ extension Chaos {
     /// See `Faults.turns`.
     func takeTurns(_ world: World) {
         guard world.now >= world.closingEnd, world.nodes.count > 2 else { return }
-        let office: Int = world.pick(0..<world.nodes.count)
+        let office: Int = world.hasSeparateSites ? world.reference.index : world.pick(0..<world.nodes.count)
         let shops: [Int] = world.nodes.indices.filter { $0 != office }.shuffled(using: &world.generator)
         let (visit, pause): (Duration, Duration) = (.seconds(2), Self.longestLeave)
         var time: Duration = pause
@@ -46,7 +46,7 @@ extension Chaos {
             world.kill(node.index)
             world.start(node.index)
         }
-        let keys: [String] = names(2, in: world)
+        let keys: [String] = names(2, on: node, in: world)
         world.perform(in: outage) { $0.write(.create(text: "early"), key: keys[0], on: node.index) }
         world.perform(in: outage + .milliseconds(200)) { world in
             guard node.nodeID == id, !node.isCopy, !node.disk.isDamaged else { return }
@@ -64,7 +64,7 @@ extension Chaos {
 
     /// One or two starts without a link, each with a create.
     private func sellAlone(on node: SimulatedNode, lastTime: Int64, in world: World) {
-        let keys: [String] = names(world.pick(1..<3), in: world)
+        let keys: [String] = names(world.pick(1..<3), on: node, in: world)
         let (shift, image): (Duration, any NodeDatabase) = (Self.lonelyStart + .seconds(1), node.replica)
         cut([node.index], for: shift * keys.count, in: world)
         for (turn, key) in keys.enumerated() {
@@ -88,9 +88,11 @@ extension Chaos {
     }
 
     /// Keys that no other client uses.
-    private func names(_ count: Int, in world: World) -> [String] {
+    private func names(_ count: Int, on node: SimulatedNode, in world: World) -> [String] {
         (0..<count).map { _ in
-            (world.chance(faults.records) ? "\(Things.name)/" : "") + "card-\(world.sessions.nextRequest())"
+            let (isRecord, number): (Bool, UInt64) = (world.chance(faults.records), world.sessions.nextRequest())
+            let site: String? = node.viewedSite == nil ? nil : world.site(numbered: Int(number), on: node.index)
+            return isRecord || site != nil ? SiteKeys.key("card-\(number)", at: site) : "card-\(number)"
         }
     }
 }

@@ -112,6 +112,22 @@ package enum Mechanism: String, Sendable, CaseIterable {
     case repeatedHeads
     /// An attached node reconciles with its hub if that other batch does not come.
     case overdueBatches
+    /// The hub of separate sites takes the rows of other sites out of the changes that it sends to one.
+    case siteFilter
+    /// It believes a site's heads only for the streams of that site.
+    case siteHeads
+    /// It gives up the rows that a site refuses without a dispute, and so does a site that knows all of the hub's rounds.
+    case siteRefusals
+    /// Only that hub leads rounds, sweeps and evicts by itself.
+    case hubLeads
+    /// It leaves the replica set only if a node that holds all rows inherits them.
+    case wholeHeir
+    /// With a new or restored database, it is synced only once it has the rows of each site.
+    case fetchedSites
+    /// A watermark that it takes from one site holds for the rows of no other site.
+    case siteWatermarks
+    /// The site of a receipt follows from its request, and not from the node that executes it.
+    case siteReceipts
     /// A node probes less and waits longer while it meets the members of a large cluster.
     case joinRush
     /// A node does not start while another one has its name or its id.

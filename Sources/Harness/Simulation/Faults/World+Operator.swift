@@ -15,7 +15,7 @@ extension World {
         let (ids, gone) = (Set(present.map(\.nodeID)), nodes.filter(\.isGone).map(\.index))
         for node in present {
             guard let core = node.process?.core, core.isReady || core.unavailability(at: moment(node)) == .halfLoaded,
-                core.replication.needsProof
+                core.replication.needsProof || node.place?.isHub == true && !core.replication.awaited.isEmpty
             else { continue }
             for replica in node.replica.gc.state.roster.replicas where !ids.contains(replica.nodeID) {
                 evict(replica.nodeID, on: node.index)

@@ -17,6 +17,8 @@ struct KeyedRequest: Sendable {
     /// Whether the request begins with the create of an order, and leaves its id to the node.
     var hasOrder: Bool = false
     var increments: [Increment] = []
+    /// The site of its order, and of those counters that are not shared.
+    var site: String?
     /// A further write, which no checker follows. Only scripts and studies have one.
     var other: RecordWrite?
     var receiptMilliseconds: Int64 = IdempotencyKey.lifeMilliseconds
@@ -28,7 +30,7 @@ struct KeyedRequest: Sendable {
     }
     var orderText: String { "order \(number)" }
     /// The record that a node makes for the order.
-    var orderKey: ByteString? { hasOrder ? ByteString("\(Things.name)/\(key.recordID(at: 0))") : nil }
+    var orderKey: ByteString? { hasOrder ? ByteString(SiteKeys.key(key.recordID(at: 0), at: site)) : nil }
 
     var writes: [RecordWrite] {
         var all: [RecordWrite] = []

@@ -59,10 +59,13 @@ enum Things {
     }
 
     /// Whether no second client creates a record with this key.
-    static func isCreatedOnce(_ key: ByteString) -> Bool { key.utf8.starts(with: "\(name)/own-".utf8) }
+    static func isCreatedOnce(_ key: ByteString) -> Bool { 
+        key.utf8.starts(with: SiteKeys.key("own-", at: SiteKeys.site(of: key)).utf8)
+    }
 
     static func key(_ text: ByteString) -> RowKey {
-        RowKey(text.utf8.starts(with: "\(name)/".utf8) || RowKey(.record, text).isBookkeeping ? .record : .todo, text)
+        let isThing: Bool = text.utf8.starts(with: "\(name)/".utf8) || text.utf8.starts(with: SiteKeys.prefix.utf8)
+        return RowKey(isThing || RowKey(.record, text).isBookkeeping ? .record : .todo, text)
     }
 
     /// The fields that a write names.

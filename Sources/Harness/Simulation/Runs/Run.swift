@@ -62,7 +62,7 @@ package struct Run {
         self.plan = plan
         self.seed = seed
         world = World(plan.options, seed: seed, watch: watch)
-        if plan.options.faults.onlyTouchPackets { world.spread = Spread(nodeCount: plan.options.nodeCount) }
+        if plan.options.faults.onlyTouchPackets { world.spread = Spread() }
     }
 
     private func run() -> Result {
@@ -94,6 +94,7 @@ package struct Run {
         world.checkData()
         world.checkLives()
         world.checkFiles()
+        world.checkDisks()
         world.checkSpread()
         world.checkRotation()
         for node in world.present {
@@ -148,14 +149,15 @@ struct Workload {
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             write(in: world)
-            world.checkRead(
-                ByteString(key("shared", world.pick(0..<plan.sharedKeys))), on: world.pick(0..<world.nodes.count))
+            let key: String = key("shared", world.pick(0..<plan.sharedKeys), in: world)
+            world.checkRead(ByteString(key), on: world.holder(ofKey: key, for: world.pick(0..<world.nodes.count)))
             schedule(in: world)
         }
     }
 
-    /// The number decides whether the key is that of a record.
-    private func key(_ name: String, _ number: Int) -> String {
+    /// The number decides whether the key is that of a record, and of which site.
+    private func key(_ name: String, _ number: Int, in world: World) -> String {
+        if let site = world.site(numbered: number) { return SiteKeys.key("\(name)-\(number)", at: site) }
         let isRecord = Double(number * 37 % 100) < plan.options.faults.records * 100
         return "\(isRecord ? Things.name + "/" : "")\(name)-\(number)"
     }
@@ -164,24 +166,26 @@ struct Workload {
         let index = world.pick(0..<world.nodes.count)
         world.writeCount += 1
         let number = world.writeCount
-        let shared = key("shared", world.pick(0..<plan.sharedKeys))
+        let shared = key("shared", world.pick(0..<plan.sharedKeys), in: world)
+        func write(_ kind: WriteKind, key: String) {
+            world.write(kind, key: key, on: world.holder(ofKey: key, for: index))
+        }
         if world.limits != .standard, world.chance(0.3) { world.visitFloor(on: index) }
         if world.hasQuickGC, world.chance(0.5) {
             // No client creates these todos again, so a todo that comes back stays visible.
-            let key = key("own", world.pick(max(0, number - 200)..<number))
-            world.write(
-                world.chance(0.7) ? .delete : .update(text: "text \(number)", completed: nil), key: key, on: index)
+            let key = key("own", world.pick(max(0, number - 200)..<number), in: world)
+            write(world.chance(0.7) ? .delete : .update(text: "text \(number)", completed: nil), key: key)
         }
         switch world.pick(0..<10) {
-        case 0..<3: world.write(.create(text: "text \(number)"), key: key("own", number), on: index)
-        case 3..<5: world.write(.create(text: "text \(number)"), key: shared, on: index)
-        case 5..<7: world.write(.update(text: "text \(number)", completed: nil), key: shared, on: index)
-        case 7..<8: world.write(.update(text: nil, completed: world.chance(0.5)), key: shared, on: index)
+        case 0..<3: write(.create(text: "text \(number)"), key: key("own", number, in: world))
+        case 3..<5: write(.create(text: "text \(number)"), key: shared)
+        case 5..<7: write(.update(text: "text \(number)", completed: nil), key: shared)
+        case 7..<8: write(.update(text: nil, completed: world.chance(0.5)), key: shared)
         case 8..<9:
             // Too large for a datagram.
             let text = String(repeating: "long ", count: 400)
-            world.write(.update(text: text, completed: nil), key: shared, on: index)
-        default: world.write(.delete, key: shared, on: index)
+            write(.update(text: text, completed: nil), key: shared)
+        default: write(.delete, key: shared)
         }
     }
 }

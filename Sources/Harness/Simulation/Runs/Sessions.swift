@@ -45,7 +45,9 @@ struct Sessions {
     private func write(after chain: Chain, of client: Client, on index: Int, _ world: World) {
         let (began, number) = (world.now, world.sessions.nextRequest())
         let isLease = world.sessions.pick(2) == 0
-        let key = isLease ? "\(Things.name)/lease-\(world.sessions.pick(12))" : "session-\(number)"
+        let lease: Int = isLease ? world.sessions.pick(12) : 0
+        let site: String? = world.site(numbered: lease, on: index)
+        let key: String = isLease ? SiteKeys.key("lease-\(lease)", at: site) : "session-\(number)"
         let update = WriteKind.update(text: "s\(number)", completed: nil)
         let kinds: [WriteKind] = [
             .create(text: "s\(number)"), .create(text: "s\(number)"), update, update, update, .delete,
@@ -62,7 +64,8 @@ struct Sessions {
                 client.chain = chain
                 guard world.sessions.pick(2) == 0 else { return }
                 let concern: WriteConcern = world.sessions.pick(3) == 0 ? .all : .majority
-                world.wait(for: .replicas([concern], upTo: head.head), on: index) { world, end in
+                let sites: Set<SiteID?> = [site.map { SiteID($0) }]
+                world.wait(for: .replicas([concern], upTo: head.head, sites: sites), on: index) { world, end in
                     world.checkConcern(concern, end, of: row, since: began, on: world.nodes[index])
                 }
             }

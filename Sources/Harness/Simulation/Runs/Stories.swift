@@ -19,10 +19,15 @@ struct Stories {
 
     private final class Story {
         let keys: [String]
+        let site: String?
         /// Those that a node has accepted, by their places in the story.
         var steps: [Int: Step] = [:]
 
-        init(_ keys: [String]) { self.keys = keys.map { "\(Things.name)/\($0)" } }
+        /// The second record of a batch is a shared one.
+        init(_ ids: [String], at site: String?) {
+            self.site = site
+            keys = ids.enumerated().map { SiteKeys.key($1, at: $0 == 1 ? nil : site) }
+        }
     }
 
     /// Right clocks order two requests that are this far apart.
@@ -40,12 +45,13 @@ struct Stories {
         guard world.now + wait < end else { return }
         world.perform(in: wait) { world in
             let number: UInt64 = world.sessions.nextRequest()
+            let site: String? = world.site(numbered: Int(number))
             switch world.sessions.pick(6) {
-            case 0: renewal(Story(["renewed-\(number)"]), world)
-            case 1: logout(Story(["ended-\(number)"]), world)
-            case 2: repeatedCreate(Story(["order-\(number)"]), world)
-            case 3: successor(Story(["seat-\(number)"]), world)
-            default: batches(Story(["a", "b", "c"].map { "batch-\(number)\($0)" }), world)
+            case 0: renewal(Story(["renewed-\(number)"], at: site), world)
+            case 1: logout(Story(["ended-\(number)"], at: site), world)
+            case 2: repeatedCreate(Story(["order-\(number)"], at: site), world)
+            case 3: successor(Story(["seat-\(number)"], at: site), world)
+            default: batches(Story(["a", "b", "c"].map { "batch-\(number)\($0)" }, at: site), world)
             }
             schedule(in: world)
         }
@@ -60,7 +66,7 @@ struct Stories {
         ask(2, .update(text: "2", completed: nil), last, after: Self.pause * 2, story, world)
         world.sessions.endings.append { world in
             guard let step = story.steps[2], step.isDone == true, let row = step.row else { return }
-            let found: UserRecord? = world.present[0].replica.rows[row.key.text]?.record
+            let found: UserRecord? = world.reference.replica.rows[row.key.text]?.record
             guard found?.isAlive(at: world.trueMilliseconds + World.day * 10) != true else { return }
             let evicted: Set<NodeID> = world.sessions.evictedAtSweep[row.key.text] ?? []
             let excuse: Excuse? =
@@ -78,7 +84,7 @@ struct Stories {
         world.sessions.endings.append { world in
             // A node without any row of the session has not heard of it, which a token would have shown.
             guard let step = story.steps[2], step.isDone != nil, let row = step.row,
-                world.present[0].replica.rows[row.key.text]?.record?.isAlive(
+                world.reference.replica.rows[row.key.text]?.record?.isAlive(
                     at: world.trueMilliseconds + World.day * 10) == true
             else { return }
             world.violate(
@@ -94,7 +100,7 @@ struct Stories {
         ask(2, .create(text: "order"), nil, after: .seconds(1) + Self.pause, story, world)
         world.sessions.endings.append { world in
             guard let step = story.steps[1], step.isDone == true, let row = step.row,
-                world.present[0].replica.visible(row.key.text)?.completed?.value != true
+                world.reference.replica.visible(row.key.text)?.completed?.value != true
             else { return }
             let excuse: Excuse? = excuse(for: step, in: story, world)
             world.violate(.lostWrite, "\(row.key) is not paid", of: row, unless: excuse)
@@ -110,7 +116,7 @@ struct Stories {
         world.sessions.endings.append { world in
             guard let step = story.steps[3], step.isDone == true, let row = step.row, row.todo.text?.value == "anna",
                 let delete = story.steps[1], delete.isDone == true, story.steps[2]?.isDone == true,
-                let last = world.present[0].replica.visible(row.key.text), last.text?.value == "bert",
+                let last = world.reference.replica.visible(row.key.text), last.text?.value == "bert",
                 last.completed?.value == true
             else { return }
             let excuse: Excuse? = excuse(for: delete, in: story, world)
@@ -125,7 +131,7 @@ struct Stories {
             ask(place, .update(text: "\(place)", completed: nil), nil, after: .seconds(1), story, world)
         }
         world.sessions.endings.append { world in
-            let rows: [EncodedRow?] = story.keys.map { world.present[0].replica.rows[ByteString($0)] }
+            let rows: [EncodedRow?] = story.keys.map { world.reference.replica.rows[ByteString($0)] }
             guard Set(rows.map { $0?.todo.text?.value }).count > 1, let row = rows.compactMap({ $0 }).first else {
                 return
             }
@@ -155,7 +161,8 @@ struct Stories {
     ) {
         guard world.now + delay < end else { return }
         world.perform(in: delay) { world in
-            let (node, step): (SimulatedNode, Step) = (world.nodes[world.sessions.pick(world.nodes.count)], Step())
+            let index: Int = world.holder(of: story.site, for: world.sessions.pick(world.nodes.count))
+            let (node, step): (SimulatedNode, Step) = (world.nodes[index], Step())
             let (number, asked): (UInt64, Int64) = (world.sessions.nextRequest(), world.trueMilliseconds)
             let keys: [String] = place == 2 ? story.keys.reversed() : story.keys
             let areAllRight: Bool = world.astray.isEmpty

@@ -70,12 +70,12 @@ package struct PlanningStudy {
         // The first half of the quarter is not measured: it still has traffic from the start.
         world.run(until: world.now + quarter / 2)
         let idle = bytesPerSecond(in: quarter / 2) {}
-        world.spread = Spread(nodeCount: count)
+        world.spread = Spread()
         let before = replicationCounts
         let loaded = bytesPerSecond(in: quarter * 2) { write(until: world.now + quarter * 2 + (.zero - .seconds(3))) }
         let counts = (replicationCounts.received - before.received, replicationCounts.duplicates - before.duplicates)
         let detections = die(in: quarter)
-        let spread = world.spread ?? Spread(nodeCount: count)
+        let spread = world.spread ?? Spread()
         func median(_ times: [Duration]) -> Double? { times.isEmpty ? nil : times[times.count / 2].inSeconds }
         return Finding(
             nodes: count, transport: world.options.transport.rawValue, lossPercent: world.options.faults.loss * 100,

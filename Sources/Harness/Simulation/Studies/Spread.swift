@@ -5,31 +5,31 @@ internal import Transport
 package struct Spread: Sendable {
     private struct Write: Sendable {
         var committedAt: EngineInstant
+        /// The number of nodes that are to have it.
+        let nodeCount: Int
         var count = 1
         var half: Duration?
         var most: Duration?
         var all: Duration?
     }
 
-    private let nodeCount: Int
     private var writes: [ByteString: Write] = [:]
 
-    /// For a cluster of `nodeCount` nodes.
-    package init(nodeCount: Int) { self.nodeCount = nodeCount }
+    package init() {}
 
-    mutating func committed(_ key: ByteString, at now: EngineInstant) {
+    mutating func committed(_ key: ByteString, for nodeCount: Int, at now: EngineInstant) {
         // Clients write shared todos again and again.
-        guard writes[key] == nil, !key.string.hasPrefix("shared") else { return }
-        writes[key] = Write(committedAt: now)
+        guard writes[key] == nil, !key.string.hasPrefix("shared"), !key.string.contains(":shared") else { return }
+        writes[key] = Write(committedAt: now, nodeCount: nodeCount)
     }
 
     mutating func merged(_ key: ByteString, at now: EngineInstant) {
         guard var write = writes[key] else { return }
         write.count += 1
         let time = now - write.committedAt
-        if write.half == nil, write.count * 2 >= nodeCount { write.half = time }
-        if write.most == nil, write.count * 100 >= nodeCount * 99 { write.most = time }
-        if write.count == nodeCount { write.all = time }
+        if write.half == nil, write.count * 2 >= write.nodeCount { write.half = time }
+        if write.most == nil, write.count * 100 >= write.nodeCount * 99 { write.most = time }
+        if write.count == write.nodeCount { write.all = time }
         writes[key] = write
     }
 

@@ -17,7 +17,7 @@ package final class StarStudy {
         package let commitsPerMinute: Double
         /// Those that any node has led.
         package let reconciliationCount: Int
-        /// How long the slowest sale took to reach all nodes; `nil`: there was none, or one has not arrived.
+        /// How long the slowest sale took to reach all nodes that hold it; `nil`: there was none, or one has not arrived.
         package let slowestSale: Duration?
     }
 
@@ -25,6 +25,7 @@ package final class StarStudy {
     private static let overheadBytes: Int = 140
     /// A sale takes about as many bytes as that of `scripts/bench-rivals`.
     private static let saleText = String(repeating: "x", count: 160)
+    private static let productCount: Int = 7
     /// How often the study looks whether a sale has arrived.
     private static let lookInterval: Duration = .milliseconds(100)
 
@@ -35,7 +36,8 @@ package final class StarStudy {
     private var slowestSale: Duration?
 
     /// Starts the office and one node for each shop, and lets them settle. `hasHub`: they name the office as their hub.
-    package init(shopCount: Int, hasHub: Bool, transport: TransportKind, seed: UInt64) {
+    /// `hasSeparateSites`: each shop's sales and stock stay with it and the office.
+    package init(shopCount: Int, hasHub: Bool, hasSeparateSites: Bool = false, transport: TransportKind, seed: UInt64) {
         var options = WorldOptions()
         options.nodeCount = shopCount + 1
         options.transport = transport
@@ -45,6 +47,7 @@ package final class StarStudy {
         options.replication = ReplicationConfiguration(.wan)
         options.faults.delay = .milliseconds(20) ... .milliseconds(25)
         world = World(options, seed: seed)
+        if hasSeparateSites { world.separate(into: Array(repeating: nil, count: shopCount)) }
         for node in world.nodes {
             node.site = nil
             world.perform(in: .milliseconds(200) * node.index) { $0.start(node.index) }
@@ -86,7 +89,7 @@ package final class StarStudy {
         while world.now < end {
             world.run(until: min(end, world.now + Self.lookInterval))
             travelling.removeAll { key, soldAt in
-                guard world.nodes.allSatisfy({ $0.replica.rows[key] != nil }) else { return false }
+                guard world.nodes.allSatisfy({ !$0.holds(key) || $0.replica.rows[key] != nil }) else { return false }
                 slowestSale = max(slowestSale ?? .zero, world.now - soldAt)
                 return true
             }
@@ -97,10 +100,25 @@ package final class StarStudy {
         guard world.now + delay < end else { return }
         world.perform(in: delay) { [unowned self] world in
             saleCount += 1
-            let key: String = "sale-\(saleCount)"
-            world.write(.create(text: Self.saleText), key: key, on: shop)
-            travelling.append((ByteString(key), world.now))
+            travelling.append((writeSale(on: shop), world.now))
             sell(on: shop, in: period, every: period, until: end)
         }
+    }
+
+    /// Returns the key of the sale. At a separate site, it also lowers the stock of a product.
+    private func writeSale(on shop: Int) -> ByteString {
+        let id: String = "sale-\(saleCount)"
+        guard let site = world.nodes[shop].place?.site else {
+            world.write(.create(text: Self.saleText), key: id, on: shop)
+            return ByteString(id)
+        }
+        let sale: RowKey = Things.key(ByteString(SiteKeys.key(id, at: site)))
+        let product: String = SiteKeys.key("product-\(saleCount % Self.productCount)-stock", at: site)
+        var stock: RecordWrite = KeyedRequest.write(.upsert, toCounter: ByteString(product))
+        stock.changes.operations = [(Things.count, .add(-1, within: .min ... .max))]
+        for write in [RecordWrite(.create, sale, [(Things.text, FieldValue(.string(Self.saleText)))]), stock] {
+            world.write(write, on: shop) { _ in }
+        }
+        return sale.text
     }
 }

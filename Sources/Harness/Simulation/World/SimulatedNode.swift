@@ -17,6 +17,10 @@ final class SimulatedNode {
     /// The hub and the site that its next start names.
     var hub: String?
     var site: String?
+    /// `nil` unless the sites are separate. It stays with the node's name and database.
+    var place: SitePlace?
+    /// The places of the nodes that had this machine's address before.
+    private(set) var formerPlaces: [SitePlace] = []
     var newDatabase: ReplicationConfiguration.NewDatabaseRule = .unwatched
     var link = LinkLoad()
     /// Those of all its databases.
@@ -120,6 +124,8 @@ final class SimulatedNode {
 
     /// Gives the node a new name from its next start on, or its first name again with `isBack`.
     func rename(isBack: Bool) {
+        // A database keeps its site.
+        site = place?.site ?? site
         names.change(isBack: isBack)
     }
 
@@ -137,6 +143,11 @@ final class SimulatedNode {
         swap(&disk, &other.disk)
         swap(&keys, &other.keys)
         swap(&handOver, &other.handOver)
+        guard let own = place, let theirs = other.place else { return }
+        formerPlaces.append(own)
+        other.formerPlaces.append(theirs)
+        swap(&place, &other.place)
+        swap(&site, &other.site)
     }
 
     /// Whether a commit has sent its rows, and is not durable yet.

@@ -15,7 +15,7 @@ extension World {
             cluster: node.replica.cluster, gc: gc, tombstoneCount: tombstoneCount,
             rescuedCount: node.rescuedCount, damageCount: node.replica.damageCount,
             nextExpiry: node.replica.nextExpiry, lifeExtension: node.files?.lifeExtension ?? .ofNoRecords,
-            openCommit: node.files?.openCommit)
+            openCommit: node.files?.openCommit, sites: node.replica.siteSummaries)
     }
 
     /// The node's time: that of its machine's clock, as its core has judged it.
@@ -102,8 +102,11 @@ extension World {
 
     private func carryOut(_ effect: NodeCore.Effect, of index: Int) {
         let node = nodes[index]
+        checkAddressee(of: effect, from: node)
         switch effect {
-        case .send(let message, let channel, let peer): node.process?.transport.send(message, on: channel, to: peer)
+        case .send(let message, let channel, let peer):
+            if hasSeparateSites, channel == .replication { repeatLate(message, from: node, to: peer) }
+            node.process?.transport.send(message, on: channel, to: peer)
         case .broadcast(let message, let channel, let options):
             if channel == .replication { repeatLate(message, from: node) }
             node.process?.transport.broadcast(message, on: channel, options: options)
@@ -130,7 +133,7 @@ extension World {
         case .rebuild(let request): rebuild(request, on: index)
         case .collect(let request):
             if case .amend(let roster, _?, _, _) = request { checkAmendment(roster, by: node) }
-            commit(.collect(mutated(request), for: nil), on: index)
+            commit(.collect(mutated(request, by: node), for: nil), on: index)
         case .eviction(let answer):
             if case .success(let roster) = answer { commit(.collect(.amend(roster), for: nil), on: index) }
         case .resolve(let seed): resolve(seed, for: index)

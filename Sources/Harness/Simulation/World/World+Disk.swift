@@ -195,7 +195,7 @@ extension World {
             checkTime(of: node)
             checkUnnamedFields(of: write, before, encoded.todo, on: node)
             ledger.noteTime(encoded.todo.latestStamp.time.milliseconds)
-            spread?.committed(encoded.key.text, at: now)
+            spread?.committed(encoded.key.text, for: nodes.count { $0.holds(encoded.key.text) }, at: now)
             noteRenewal(encoded, for: write.timeToLive, on: node)
         case (.shift, .shifted(let rows)): for row in rows { noteLife(ofShifted: row) }
         case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }

@@ -86,7 +86,7 @@ extension World {
         case .ask(.backfill(let rows, let floor, let isLast)):
             let mode: MergeMode = .backfill(isLast: isLast)
             commit(.walkMerge(id, rows, from: trusted(floor, by: nodes[index]), mode: mode), on: index)
-        case .ask(.collect(let request)): commit(.collect(mutated(request), for: id), on: index)
+        case .ask(.collect(let request)): commit(.collect(mutated(request, by: nodes[index]), for: id), on: index)
         case .ask(.adopt(let cluster)): commit(.adopt(cluster, for: id), on: index)
         case .ask(let question): ask(question, for: id, on: index)
         case .close: close(number, side)
@@ -109,6 +109,8 @@ extension World {
         for side in exchange.sides { nodes[side.node].link.add(bytes: message.count) }
         trace.note(3, UInt64(number), UInt64(side), now.nanoseconds)
         trace.note(message)
+        let isUnasked: Bool = side == 0 && exchange.sides[0].lastArrival == .zero
+        checkKeys(in: message, to: nodes[exchange.sides[1 - side].node], isUnasked: isUnasked)
         let arrival = nextArrival(number, 1 - side)
         schedule(.exchange(.message(number, side: 1 - side, message)), at: arrival)
     }

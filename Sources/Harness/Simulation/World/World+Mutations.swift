@@ -31,14 +31,30 @@ extension World {
     }
 
     /// The request as the store gets it.
-    func mutated(_ request: GCRequest) -> GCRequest {
+    func mutated(_ request: GCRequest, by node: SimulatedNode) -> GCRequest {
         switch request {
         case .forget where options.without.contains(.guests): .forget([])
         case .open(let plan) where options.without.contains(.gc):
             .open(Round.Plan(leader: plan.leader, age: .seconds(86_400)))
         case .prepare where options.without.contains(.proposals): .amend(Roster())
+        case .meet(let state) where options.without.contains(.siteWatermarks) && node.place?.isHub == true:
+            .meet(claimingAllSites(state))
+        case .enter(let watermark, let generation)
+        where options.without.contains(.siteWatermarks) && node.place?.isHub == true:
+            .enter(claimingAllSites(watermark), generation)
         default: request
         }
+    }
+
+    private func claimingAllSites(_ watermark: Watermark) -> Watermark {
+        watermark.isEmpty ? watermark : watermark.extended(to: Set(siteNames.map { SiteID($0) }))
+    }
+
+    private func claimingAllSites(_ state: GCState) -> GCState {
+        var bytes: [UInt8] = []
+        claimingAllSites(state.watermark).append(to: &bytes)
+        var (changed, reader): (GCState, ByteReader) = (state, ByteReader(bytes))
+        return (try? changed.decode(.watermark, from: &reader)) == nil ? state : changed
     }
 
     private func permits(membership message: [UInt8], of index: Int) -> Bool {

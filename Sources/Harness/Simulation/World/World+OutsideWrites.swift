@@ -20,7 +20,7 @@ extension World {
         let node = nodes[pick(nodes.count)]
         // No checksum covers a row between an outside write and its stamp, so damage is kept apart from these writes.
         guard let database = node.files, !node.disk.isDamaged, !node.isCopy else { return }
-        let rows = database.sortedRows.filter { !$0.key.isBookkeeping && !repeats.knows($0.key.text) }
+        let rows = database.sortedRows.filter { !$0.key.isBookkeeping && !repeats.knows($0.key.text) && SiteKeys.site(of: $0.key.text) == nil }
         guard !rows.isEmpty else { return }
         let row = rows[pick(rows.count)].todo
         guard !database.hasOutsideWrite(to: row.key) else { return }
@@ -72,7 +72,7 @@ extension World {
 
     /// A catch-up that begins now does not succeed while an earlier edit waits on one of its replicas.
     private func checkCatchUp(of asker: SimulatedNode, with writer: SimulatedNode) {
-        guard isServing(asker.index), let files = writer.files else {
+        guard isServing(asker.index), asker.replicates(with: writer), let files = writer.files else {
             return
         }
         wait(for: .caughtUp, on: asker.index) { [began = now] world, end in

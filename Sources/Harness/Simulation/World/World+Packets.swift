@@ -14,6 +14,7 @@ extension World {
         nodes[to].link.add(bytes: packet.content.count)
         trace.note(UInt64(from), UInt64(to), now.nanoseconds)
         trace.note(packet.content)
+        checkKeys(in: packet.content, to: nodes[to], isUnasked: true)
         if network.isHalfOpen(from, to), options.transport == .udp || packet.isPublished { return }
         switch options.transport {
         case .udp: transmitDatagram(packet.content, from, to)

@@ -21,7 +21,7 @@ extension World {
         node.process = start
         node.process?.fullSeeds = fullSeeds(beside: node)
         if options.hasCheckers { node.process?.promised = heldByAllOpen(besides: index) }
-        let holders = openNodes(besides: index)
+        let holders = provers(of: index)
         node.process?.holders = holders.map(\.nodeID)
         node.process?.promisers = holders.map(\.index).filter { other in
             isSeed(other) || knownMembers.contains { $0.address == nodes[other].address }
@@ -38,6 +38,7 @@ extension World {
     /// operator replaces the database first.
     private func openDatabase(of node: SimulatedNode) -> UInt64? {
         let wall = WallReading(milliseconds: node.clock.milliseconds(at: now))
+        if hasSeparateSites { node.files?.declaration.next = node.declaration }
         if options.faults.records > 0 {
             changeDeclaration(of: node)
             if let files = node.files, !node.disk.isDamaged, !node.isCopy, diskChance(0.3) {
@@ -109,7 +110,7 @@ extension World {
         var configuration: ReplicationConfiguration =
             node.profile.map { ReplicationConfiguration($0) } ?? options.replication
         if let hub = node.hub {
-            configuration.place = StarPlace(of: node.name, hub: hub, site: node.site)
+            configuration.place = StarPlace(of: node.name, hub: hub, site: node.site, isSeparate: node.place != nil)
         }
         return configuration
     }

@@ -30,6 +30,8 @@ package struct WorldOptions: Sendable {
     package var hasOverlay = true
     /// Whether all nodes name the first one as their hub. The next two then share a site.
     package var hasHub: Bool = false
+    /// Whether the sites of that hub are separate, and have records of their own.
+    package var hasSeparateSites: Bool = false
     /// Whether commits are recorded and checked.
     var hasCheckers = true
 
@@ -76,6 +78,8 @@ package final class World {
     /// For outside writes, so that their rate changes no other random choice.
     var outsideGenerator: SeededGenerator
     var nodes: [SimulatedNode] = []
+    /// The separate sites, that of the hub among them; empty if all nodes hold all rows.
+    var siteNames: [String] = []
     var network: Network
     /// Every write of a client, for the checkers of data.
     package internal(set) var ledger = ClientLedger()
@@ -174,6 +178,7 @@ package final class World {
             node.hub = nodes[0].name
             node.site = (1...2).contains(node.index) ? "north" : nil
         }
+        if options.hasSeparateSites { separate(into: usualSites(seed: seed)) }
         hasHostName = chance(options.faults.hostNames)
         for node in nodes { node.isMember = isSeed(node.index) }
         chooseAstray()
