@@ -40,7 +40,7 @@ struct Script: Sendable, CustomStringConvertible {
     static let all: [Script] =
         duplicates + foundings + oldFiles + outsideWrites + edits + records + creates + sessions + deployments
         + halfOpenLinks + batches + compactions + deltas + deletes + turns + returns + repeats + declarations
-        + tills + hubs + rounds + newDatabases + earlySending + [copyHold, lifeHold]
+        + tills + hubs + sites + rounds + newDatabases + earlySending + [copyHold, lifeHold]
 
     private static let records: [Script] = [
         Script(.fieldDrop, nodes: 2, "a node that has missed a delete and a create brings no old field back") { world in

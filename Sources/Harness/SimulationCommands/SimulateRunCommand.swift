@@ -12,7 +12,8 @@ struct SimulateRunCommand: AsyncParsableCommand {
         commandName: "run", abstract: "Run seeds under faults and check every promise. This is the default.",
         helpNames: CommandLineNames.help)
 
-    @Option(help: "Number of nodes, or a range such as 3..9. (default: 3, or 6 with --separate-sites)") var nodes: String?
+    @Option(help: "Number of nodes, or a range such as 3..9. (default: 3, or 6 with --separate-sites)") var nodes:
+        String?
     @Option(help: "The seed from which everything follows.") var seed: UInt64 = 1
     @Option(help: "Many seeds, such as 1..1000.") var seeds: String?
     @Option(help: "Minutes of virtual time with faults.") var minutes = 1.0

@@ -43,7 +43,8 @@ struct SimulateStarCommand: AsyncParsableCommand {
                 "reconciliations", "slowest sale, s",
             ])
             for count in counts {
-                let study = StarStudy(shopCount: count, hasHub: !mesh, hasSeparateSites: separateSites, transport: transport, seed: seed)
+                let study = StarStudy(
+                    shopCount: count, hasHub: !mesh, hasSeparateSites: separateSites, transport: transport, seed: seed)
                 for phase in phases {
                     let found: StarStudy.Finding = study.run(for: phase.length, sellingEvery: phase.period)
                     table.add([

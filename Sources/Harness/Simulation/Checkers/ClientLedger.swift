@@ -234,7 +234,9 @@ extension ClientLedger {
     }
 
     /// What is wrong with a replica: the first fault of each kind. `holds`: whether it is to have the row of a key.
-    func faults(of replica: any Replica, _ graveyard: Graveyard = Graveyard(), holds: (ByteString) -> Bool = { _ in true }) -> [(
+    func faults(
+        of replica: any Replica, _ graveyard: Graveyard = Graveyard(), holds: (ByteString) -> Bool = { _ in true }
+    ) -> [(
         checker: Violation.Checker, detail: String
     )] {
         var faults: [(checker: Violation.Checker, detail: String)] = []

@@ -31,7 +31,7 @@ struct RepeatLedger {
 
         /// How far these are apart. Only clocks that are wrong by half a day can end a receipt within a run.
         var spanMilliseconds: Int64 { (arrivals.max() ?? 0) - (arrivals.min() ?? 0) }
-        var receipt: ByteString { request.key.receipt.text }
+        var receipt: ByteString { request.receipt.text }
     }
 
     /// The amounts that fit into one counter.

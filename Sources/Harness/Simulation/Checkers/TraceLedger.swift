@@ -43,6 +43,8 @@ extension World {
             traces.noteForgotten(row, by: stamp.origin)
         }
         if before?.text?.stamp != text?.stamp { traces.noteSeen(before) }
+        // The store of the service keeps conflicts only for declared collections, and `Things` declares the shared one.
+        guard options.store == .memory || SiteKeys.site(of: row.key.text) == nil else { return }
         if isAcknowledged, let text, text.stamp == stamp { traces.texts[row.key.text, default: []].append(text) }
     }
 

@@ -300,7 +300,8 @@ extension World {
                 node.process?.core.membership.failedMembers.contains { $0.statusChangedAt > since } == true
             // The manual lets a node with a part of the data wait for a synced donor.
             let donor = nodes.first { donor in
-                donor.index != node.index && node.replicates(with: donor) && !donor.isCopy && donor.hasBeenWell(since: since)
+                donor.index != node.index && node.replicates(with: donor) && !donor.isCopy
+                    && donor.hasBeenWell(since: since)
                     && (!node.replica.isBulkLoading || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && (reachesPeers && !hasLostPeer || donor.process?.unsyncedAt ?? now <= ago(Self.longestDial))
                     && donor.process?.openSince.map { $0 <= since } == true

@@ -44,7 +44,9 @@ extension World {
 
     /// The other databases that may be donors of a first sync.
     private func donors(of node: SimulatedNode) -> [SimulatedNode] {
-        present.filter { $0 !== node && node.replicates(with: $0) && $0.loadingKeys == nil && $0.replica.summary.count > 0 }
+        present.filter {
+            $0 !== node && node.replicates(with: $0) && $0.loadingKeys == nil && $0.replica.summary.count > 0
+        }
     }
 
     /// A first sync turns to a donor.
@@ -52,7 +54,9 @@ extension World {
         guard node.replica.summary.count == 0 else { return }
         let all: [[ByteString: EncodedRow]] = donors(of: node).map(\.replica.rows)
         node.process?.offeredKeys = Set(
-            (all.first ?? [:]).keys.filter { key in node.holds(key) && all.allSatisfy { $0[key]?.header.isDeleted == false } })
+            (all.first ?? [:]).keys.filter { key in
+                node.holds(key) && all.allSatisfy { $0[key]?.header.isDeleted == false }
+            })
     }
 
     /// A bulk load has brought rows.

@@ -32,7 +32,7 @@ extension World {
             if let key = entry.request.orderKey {
                 checkOrder(key, of: entry, among: records, hasConflict: conflicts.contains(key))
             }
-            for node in present where node.replica.rescued(entry.request.key.receipt) != nil {
+            for node in present where node.replica.rescued(entry.request.receipt) != nil {
                 violate(.repeats, "\(node.name) has rescued \(entry.receipt)")
             }
         }

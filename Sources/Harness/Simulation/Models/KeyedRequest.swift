@@ -21,13 +21,17 @@ struct KeyedRequest: Sendable {
     var site: String?
     /// A further write, which no checker follows. Only scripts and studies have one.
     var other: RecordWrite?
+    /// Without `Mechanism.siteReceipts`: the hub executes it, and so gives its receipt another key than a till does.
+    var hasReceiptOfHub: Bool = false
     var receiptMilliseconds: Int64 = IdempotencyKey.lifeMilliseconds
 
     var key: IdempotencyKey {
-        var key = IdempotencyKey(hashOfKey: UInt128(number), fingerprint: number)
+        var key = IdempotencyKey(hashOfKey: UInt128(number) | (hasReceiptOfHub ? 1 << 64 : 0), fingerprint: number)
         key.receiptMilliseconds = receiptMilliseconds
         return key
     }
+    /// The key of its receipt.
+    var receipt: RowKey { RowKey(.record, ByteString(key.receipt.text.string + (site.map { "@\($0)" } ?? ""))) }
     var orderText: String { "order \(number)" }
     /// The record that a node makes for the order.
     var orderKey: ByteString? { hasOrder ? ByteString(SiteKeys.key(key.recordID(at: 0), at: site)) : nil }

@@ -59,7 +59,7 @@ enum Things {
     }
 
     /// Whether no second client creates a record with this key.
-    static func isCreatedOnce(_ key: ByteString) -> Bool { 
+    static func isCreatedOnce(_ key: ByteString) -> Bool {
         key.utf8.starts(with: SiteKeys.key("own-", at: SiteKeys.site(of: key)).utf8)
     }
 

@@ -31,7 +31,9 @@ final class Repeats {
     private func sell(in world: World) {
         var request = KeyedRequest(number: world.repeats.nextNumber(), hasOrder: world.repeats.pick(2) == 0)
         let first: Int = world.repeats.pick(Self.counterCount)
-        request.increments = (0...world.repeats.pick(2)).map { nextDigit(of: (first + $0) % Self.counterCount, in: world) }
+        request.increments = (0...world.repeats.pick(2)).map {
+            nextDigit(of: (first + $0) % Self.counterCount, in: world)
+        }
         // A request writes the records of one site at most.
         let ownSite: String? = request.hasOrder ? world.site(numbered: Int(request.number)) : nil
         let site: String? = request.increments.compactMap { SiteKeys.site(of: $0.key) }.first ?? ownSite
@@ -79,7 +81,8 @@ final class Repeats {
             key: ByteString(key), amount: RepeatLedger.amount(ofDigit: digit))
     }
 
-    private func act(after delay: Duration, at site: String?, in world: World, _ action: @escaping (World, Int) -> Void) {
+    private func act(after delay: Duration, at site: String?, in world: World, _ action: @escaping (World, Int) -> Void)
+    {
         guard world.now + delay < end else { return }
         world.perform(in: delay) { action($0, $0.holder(of: site, for: $0.repeats.pick($0.nodes.count))) }
     }
@@ -92,6 +95,7 @@ extension World {
         let keys: [String] = request.writes.map(\.key.text.string)
         guard var write = clientWrite(.create(text: request.orderText), keys: keys, on: index) else { return false }
         write.keyed = request
+        write.keyed?.hasReceiptOfHub = options.without.contains(.siteReceipts) && nodes[index].place?.isHub == true
         repeats.note(request)
         return commit(.write(write), on: index)
     }

@@ -20,7 +20,9 @@ extension World {
         let node = nodes[pick(nodes.count)]
         // No checksum covers a row between an outside write and its stamp, so damage is kept apart from these writes.
         guard let database = node.files, !node.disk.isDamaged, !node.isCopy else { return }
-        let rows = database.sortedRows.filter { !$0.key.isBookkeeping && !repeats.knows($0.key.text) && SiteKeys.site(of: $0.key.text) == nil }
+        let rows = database.sortedRows.filter {
+            !$0.key.isBookkeeping && !repeats.knows($0.key.text) && SiteKeys.site(of: $0.key.text) == nil
+        }
         guard !rows.isEmpty else { return }
         let row = rows[pick(rows.count)].todo
         guard !database.hasOutsideWrite(to: row.key) else { return }

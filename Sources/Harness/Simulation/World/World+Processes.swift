@@ -38,7 +38,6 @@ extension World {
     /// operator replaces the database first.
     private func openDatabase(of node: SimulatedNode) -> UInt64? {
         let wall = WallReading(milliseconds: node.clock.milliseconds(at: now))
-        if hasSeparateSites { node.files?.declaration.next = node.declaration }
         if options.faults.records > 0 {
             changeDeclaration(of: node)
             if let files = node.files, !node.disk.isDamaged, !node.isCopy, diskChance(0.3) {
