@@ -111,6 +111,16 @@ struct SiteTests {
         #expect(world.holds(seconds: 30) { $0.roster(of: 1).contains("node-2") } == isGuarded)
     }
 
+    @Test("A hub that stops warns of records that no other node holds", arguments: [true, false])
+    func handOver(hasOwnRecord: Bool) {
+        let world = world(3)
+        world.foundSites()
+        if hasOwnRecord { world.play(.create(text: "x"), world.key("budget", of: 0), on: 0) }
+        world.leave(0)
+        world.run(seconds: 4)
+        #expect(world.nodes[0].handOver == (hasOwnRecord ? .unsure : .safe) && world.violations == [])
+    }
+
     @Test("Write concern counts a till's site and the hub, and at the hub the holders")
     func concern() {
         let world = world(4)

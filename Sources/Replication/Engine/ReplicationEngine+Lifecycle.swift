@@ -173,7 +173,7 @@ extension ReplicationEngine {
             ledger.note(.handOver(since: now, edits: store.edits, mayInherit: false), from: node)
             if store.edits.covers(handOver.began) { ledger.unshared.noteCompared(asOf: now, at: now) }
         }
-        if let end = handOver.end(ledger, table, at: now) {
+        if let end = handOver.end(store, ledger, table, at: now) {
             lifecycle.endHandOver()
             return [.emit(.handedOver(end))]
         }

@@ -29,11 +29,13 @@ extension Ledger {
         store.hasFetched(nil, table) ? [] : replicas.filter { !store.hasFetched(table.site(of: $0), table) }
     }
 
-    /// Whether the nodes that meet this need hold, between them, all that this node shares with others.
-    func hasHolders(_ need: Need, _ table: PeerTable) -> Bool {
+    /// Whether the nodes that meet this need hold, between them, all rows of this node. A site that has rows and no
+    /// replica leaves the hub with the only copy.
+    func hasHolders(_ need: Need, _ store: StoreState, _ table: PeerTable) -> Bool {
         guard table.star.showsViews else { return hasAny(need) }
         let open: Set<NodeID> = Set(lacking(need))
         let met: [SiteID: Bool] = replicasBySite(table).mapValues { !open.isSuperset(of: $0) }
-        return table.star.own.flatMap { met[$0.siteID] } == true || !met.isEmpty && met.values.allSatisfy(\.self)
+        if table.star.own.flatMap({ met[$0.siteID] }) == true { return true }
+        return met.values.contains(true) && store.sites.bySite.keys.allSatisfy { met[$0] == true }
     }
 }

@@ -29,10 +29,10 @@ package struct HandOver: Hashable, Sendable {
 
     /// The result; `nil`: there is none yet. Reconciliations from before the hand-over may lack the last writes, and do
     /// not count.
-    func end(_ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) -> End? {
+    func end(_ store: StoreState, _ ledger: Ledger, _ table: PeerTable, at now: EngineInstant) -> End? {
         // Other programs may write on, and a reconciliation may lack what the store has taken over since its beginning.
         let isShared: Bool = ledger.unshared.isComplete && ledger.unshared.count == 0
-        if isShared, ledger.hasHolders(need, table) { return .safe }
+        if isShared, ledger.hasHolders(need, store, table) { return .safe }
         if table.isEmpty { return ledger.replicas.isEmpty ? .alone : .unsure }
         return now < deadline ? nil : .unsure
     }
