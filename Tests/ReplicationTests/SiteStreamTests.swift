@@ -84,6 +84,28 @@ struct SiteStreamTests {
         #expect(south.stats.foreignMessages == 3)
     }
 
+    @Test("A site takes no skip that was meant for another one")
+    func foreignSkip() {
+        var (hub, north) = (Self.engine(1), Self.engine(2))
+        let skip = Self.sent(Self.writeThree(on: &hub), to: 3)[0]
+        _ = north.receive(Self.arrivals([skip], from: 1), at: .zero)
+        #expect(north.streams[NodeID(1)] == nil)
+    }
+
+    @Test("A broken backfill tells its last key to no other site")
+    func backfill() {
+        var backfill = Backfill(ReplicationConfiguration())
+        let store = StoreState(edits: EditBarrier(isNeeded: false))
+        backfill.begin(with: NodeID(2), in: SiteID("north"), PeerReport())
+        backfill.note(Self.rows("sales@/north:17"), isLast: false, store, at: .zero)
+        let request = ReconciliationRequest(.comparison, with: [peer(2)], ReplicationConfiguration())
+        let led = ActiveReconciliation(request: request, began: .zero, baseline: .init(edits: store.edits))
+        backfill.handle(ReconciliationEnd(peer: NodeID(2), began: .zero, result: .failure(.malformed), led: led))
+        #expect(backfill.hasBegun)
+        backfill.begin(with: NodeID(3), in: SiteID("south"), PeerReport())
+        #expect(backfill.key(for: NodeID(3)) == RowKey(.todo, ""))
+    }
+
     @Test("Skipped numbers close no gap before them")
     func skipAfterGap() {
         var window = StreamWindow(head: 0)

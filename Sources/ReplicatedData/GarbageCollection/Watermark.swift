@@ -85,7 +85,9 @@ package struct Watermark: Hashable, Sendable {
     func covers(_ field: UserRecord.Field) -> Bool { field.stamp.time <= time && covers(field.life) }
 
     mutating func join(_ other: Self) {
-        let parts: [(SiteID, Self)] = knownSites.union(other.knownSites).map { site in
+        // A site that finds no room has the empty watermark, which refuses nothing.
+        let all: ArraySlice<SiteID> = knownSites.union(other.knownSites).sorted().prefix(VersionVector.maxCount)
+        let parts: [(SiteID, Self)] = all.map { site in
             var part: Self = self[site].shared
             part.joinRounds(of: other[site])
             return (site, part)
@@ -116,8 +118,7 @@ package struct Watermark: Hashable, Sendable {
         watermark.stamps.join(superseded.mapTimes { min($0, latest) })
         for tombstone in tombstones { watermark.stamps.raise(to: tombstone.header.presenceStamp) }
         watermark.join(self)
-        let isFull: Bool = watermark.rounds.isFull || watermark.stamps.isFull
-        return isFull || watermark.knownSites.count > VersionVector.maxCount ? nil : watermark
+        return watermark.rounds.isFull || watermark.stamps.isFull ? nil : watermark
     }
 
     /// For a file whose stamps were all moved in the same way.

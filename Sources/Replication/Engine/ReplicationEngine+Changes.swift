@@ -120,11 +120,13 @@ extension ReplicationEngine {
                 at: now)
         case .deltas(let deltas) where awaitsDonor: discard(deltas.changes, at: now)
         case .deltas(let deltas): if admit(deltas.changes) { stats.duplicateMessages += 1 }
-        case .skip(let skip) where table.has(skip.stream.origin) && !awaitsDonor:
+        case .skip(let skip):
+            let isMeant: Bool = skip.site == table.star.own?.heldSite && skip.stream.origin == table.star.hub?.nodeID
+            guard isMeant, !awaitsDonor else { break }
             follow(skip.stream, from: skip.numbers.lowerBound - 1)
             streams.noteSkip(skip)
             reviewGap(of: skip.stream.origin, at: now)
-        case .fragment, .skip: break
+        case .fragment: break
         }
         return []
     }

@@ -177,7 +177,7 @@ extension ReplicationEngine {
         var initiator: NodeID = table.id
         var view: SiteID?
         if case .open(let open) = open {
-            guard table.star.serves(open.site) || open.node == table.id else { return nil }
+            guard open.site.map(table.star.serves) ?? true || open.node == table.id else { return nil }
             (initiator, view) = (open.node, table.star.view(ofReconciliationAt: open.site))
             // A node without peers has no other way to meet its cluster.
             let isStranger: Bool = own.cluster.isStrange(open.cluster.shortHash, isMember: table.has(initiator))
@@ -191,7 +191,8 @@ extension ReplicationEngine {
             heads: storedHeads(for: initiator, at: now),
             rosterNamesAll: ledger.isNamedWholly(by: store.gc.roster) && !isIncomplete(for: view),
             editLagMilliseconds: heldSince.map(store.edits.toldLagMilliseconds) ?? 0,
-            takesRows: reconciliations.storeBackoff.takeTurn(at: now), limit: configuration.readLimit)
+            takesRows: reconciliations.storeBackoff.takeTurn(at: now), hasSeparateSites: table.star.isSeparate,
+            limit: configuration.readLimit)
     }
 
     /// The heads that a donor tells: its own, and those of its peers. With more than `maxHeads` peers, only a starting node

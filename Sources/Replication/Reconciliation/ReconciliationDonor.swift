@@ -35,6 +35,7 @@ package struct ReconciliationDonor: Reconciliation {
     private let heads: [ReplicationMessage.StreamHead]
     private let editLagMilliseconds: UInt32
     private let takesRows: Bool
+    private let hasSeparateSites: Bool
     private let limit: ReadLimit
     private var state = State.waiting
     /// The greatest key hash that digests have covered so far.
@@ -56,7 +57,7 @@ package struct ReconciliationDonor: Reconciliation {
     package init(
         node: NodeID, isSynced: Bool, wallMilliseconds: UInt64 = 0, heads: [ReplicationMessage.StreamHead] = [],
         rosterNamesAll: Bool = false, editLagMilliseconds: UInt32 = 0, takesRows: Bool = true,
-        limit: ReadLimit = ReadLimit()
+        hasSeparateSites: Bool = false, limit: ReadLimit = ReadLimit()
     ) {
         self.node = node
         self.heads = heads
@@ -65,6 +66,7 @@ package struct ReconciliationDonor: Reconciliation {
         self.isSynced = isSynced
         self.wallMilliseconds = wallMilliseconds
         self.takesRows = takesRows
+        self.hasSeparateSites = hasSeparateSites
         self.limit = limit
         gathered = SortBuffer(pageBytes: limit.pageBytes, maxMemoryBytes: limit.sortedBytes / 4)
     }
@@ -76,7 +78,7 @@ package struct ReconciliationDonor: Reconciliation {
     package mutating func received(_ message: ReconciliationMessage) throws(ReconciliationError) -> ReconciliationTurn {
         switch (state, message) {
         case (.waiting, .open(let open)):
-            guard !open.terms.isOutdated || open.site != nil else { return refuse(.otherVersion) }
+            guard hasSeparateSites ? open.site != nil : !open.terms.isOutdated else { return refuse(.otherVersion) }
             guard open.node != node else { return refuse(.sameNode) }
             guard open.terms.donor ?? node == node else { return refuse(.busy) }
             state = .summing(open)

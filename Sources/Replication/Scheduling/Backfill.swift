@@ -25,6 +25,8 @@ struct Backfill: Sendable {
     private static let patience: Duration = .seconds(60)
 
     private struct Progress: Sendable {
+        /// See `Star.view`. A donor with another view begins anew, and is not told the last key.
+        let view: SiteID?
         /// By default the least key.
         var lastKey: RowKey = RowKey(.todo, "")
         /// `nil` between two tries.
@@ -81,7 +83,7 @@ struct Backfill: Sendable {
     /// A reconciliation has begun for which `isDue` holds.
     mutating func begin(with node: NodeID, in view: SiteID? = nil, _ report: PeerReport) {
         precondition(donor == nil, "a backfill from \(node) begins beside another one")
-        progress = progress ?? Progress()
+        if progress.map({ $0.view != view }) ?? true { progress = Progress(view: view) }
         progress?.donor = node
         fetchedCounts[view] = max(fetchedCounts[view] ?? 0, report.rowCount)
     }

@@ -23,7 +23,7 @@ struct HubFeed: Sendable {
         let addresses: [PeerAddress] = spokes.map(\.address)
         let first: UInt64 = exchange(&head, with: number) + 1
         let skips: [ReplicationEffect] =
-            first < number ? addresses.map { .skip(first...(number - 1), of: own.id, to: $0) } : []
+            first < number ? spokes.compactMap { .skip(first...(number - 1), of: own.id, to: $0) } : []
         return skips + own.sender.send(forms, to: addresses, table)
     }
 }
@@ -44,8 +44,9 @@ struct ToldRoots: Sendable {
 }
 
 extension ReplicationEffect {
-    /// Tells a peer that these numbers of the hub's stream have nothing for it.
-    static func skip(_ numbers: ClosedRange<UInt64>, of stream: StreamID, to peer: PeerAddress) -> Self {
-        .send(ReplicationMessage.encode(.init(stream: stream, numbers: numbers)), to: peer)
+    /// Tells a peer that these numbers of the hub's stream have nothing for its site; `nil`: it holds all rows.
+    static func skip(_ numbers: ClosedRange<UInt64>, of stream: StreamID, to peer: ReplicationPeer) -> Self? {
+        guard let site = peer.place?.heldSite else { return nil }
+        return .send(ReplicationMessage.encode(.init(stream: stream, numbers: numbers, site: site)), to: peer.address)
     }
 }

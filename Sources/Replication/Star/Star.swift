@@ -66,9 +66,7 @@ package struct Star: Sendable {
     }
 
     /// Whether this node answers a reconciliation that names this site.
-    func serves(_ site: SiteID?) -> Bool {
-        isSeparate ? site != nil && (showsViews || site == own?.siteID) : site == nil
-    }
+    func serves(_ site: SiteID) -> Bool { !isSeparate || showsViews || site == own?.siteID }
 
     /// The view of such a reconciliation.
     package func view(ofReconciliationAt site: SiteID?) -> SiteID? { showsViews && site != own?.siteID ? site : nil }

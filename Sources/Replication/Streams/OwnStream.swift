@@ -101,13 +101,13 @@ struct OwnStream: Sendable {
         var effects: [ReplicationEffect] = []
         for sequence in pull.ranges.joined() {
             guard let kept = recent[sequence], !kept.isEmpty else { continue }
-            guard let message = part(of: kept, for: asker, table) else {
-                effects.append(.skip(sequence...sequence, of: id, to: peer))
-                continue
-            }
-            guard pullBudget.take(message.count, of: maxPullBytesPerSecond, at: now) else { break }
+            guard pullBudget.take(kept.count, of: maxPullBytesPerSecond, at: now) else { break }
             stats.answeredPulls += 1
-            effects += sender.send(message, to: peer, table)
+            if let message = part(of: kept, for: asker, table) {
+                effects += sender.send(message, to: peer, table)
+            } else if let skip = ReplicationEffect.skip(sequence...sequence, of: id, to: asker) {
+                effects.append(skip)
+            }
         }
         return effects
     }

@@ -11,7 +11,7 @@ internal import Transport
 ///     answer     kind u8 5, the same layout
 ///     fragment   kind u8 6, see `Fragment`
 ///     deltas     kind u8 7, as changes, with a `RecordDelta` in place of some rows
-///     skip       kind u8 8, origin u64, start u64, first number u64, last number u64
+///     skip       kind u8 8, origin u64, start u64, first number u64, last number u64, site u64
 ///
 /// If a message has an unknown version, only the version is read.
 ///
@@ -106,11 +106,13 @@ package enum ReplicationMessage: Hashable, Sendable {
         package var ranges: [ClosedRange<UInt64>]
     }
 
-    /// Numbers of a hub's stream that have nothing for the receiver's site.
+    /// Numbers of a hub's stream that have nothing for one site.
     package struct Skip: Hashable, Sendable {
         package var stream: StreamID
         /// From 1 on.
         package var numbers: ClosedRange<UInt64>
+        /// The receiver's address may have passed to another site.
+        package var site: SiteID
     }
 
     /// The second byte of each message.
@@ -170,6 +172,7 @@ package enum ReplicationMessage: Hashable, Sendable {
         var bytes: [UInt8] = beginning(of: .skip, version: WireVersion.current)
         StreamHead(stream: skip.stream, head: skip.numbers.lowerBound).append(to: &bytes)
         bytes.append(bigEndian: skip.numbers.upperBound)
+        bytes.append(bigEndian: skip.site.rawValue)
         return bytes
     }
 
@@ -234,8 +237,9 @@ package enum ReplicationMessage: Hashable, Sendable {
         case .fragment where version == Fragment.version: return .fragment(try Fragment(from: &reader))
         case .skip where version == WireVersion.current:
             let (first, last): (StreamHead, UInt64) = (try StreamHead(from: &reader), try reader.integer())
-            guard first.head > 0, first.head <= last, reader.isAtEnd else { throw Failure.malformed }
-            return .skip(Skip(stream: first.stream, numbers: first.head...last))
+            guard let site = SiteID(rawValue: try reader.integer()), first.head > 0, first.head <= last, reader.isAtEnd
+            else { throw Failure.malformed }
+            return .skip(Skip(stream: first.stream, numbers: first.head...last, site: site))
         case .heartbeat, .question, .answer, .fragment, .deltas, .skip, nil: throw Failure.unknownKind
         }
     }
