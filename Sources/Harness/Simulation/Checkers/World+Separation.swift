@@ -36,7 +36,8 @@ extension World {
     /// No database has a row of another site, and no file has such a key, not even in a free page.
     func checkDisks() {
         for node in present where node.viewedSite != nil {
-            let sites: Set<String> = Set(node.replica.rows.keys.compactMap(SiteKeys.site(of:)))
+            var sites: Set<String> = Set(node.replica.rows.keys.compactMap(SiteKeys.site(of:)))
+            for file in node.files?.fileContents ?? [] { sites.formUnion(SiteKeys.sites(among: siteNames, in: file)) }
             guard let site = sites.filter({ node.place?.holds($0) == false }).min() else { continue }
             violate(.separation, "the disk of \(node.name) has keys of \(site)")
         }

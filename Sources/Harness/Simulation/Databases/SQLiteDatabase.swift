@@ -218,6 +218,8 @@ final class SQLiteDatabase: NodeDatabase {
     var isLogLost: Bool { store?.isLogLost == true }
     /// See `Moment.openCommit`.
     var openCommit: Int? { store?.openCommit }
+    /// See `VirtualDisk.contents`.
+    var fileContents: [[UInt8]] { disk.contents }
     /// See `VirtualDisk.writtenBytes`.
     var writtenBytes: Int { disk.writtenBytes }
 

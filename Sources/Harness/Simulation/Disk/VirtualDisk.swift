@@ -161,6 +161,9 @@ package final class VirtualDisk {
 
     // MARK: Files
 
+    /// The bytes of each file.
+    var contents: [[UInt8]] { files.values.map(\.content) }
+
     func file(_ name: String) -> VirtualFile? { files[name] }
 
     /// Makes a file. `content` is durable from the start.
