@@ -58,7 +58,7 @@ struct LostHubTests {
         #expect(!world.has(world.key("deleted", of: 2), on: 2) && world.has(world.key("kept", of: 2), on: 2))
     }
 
-    @Test("The operator decides between the hub and a lone till with an old image")
+    @Test("A lone till with an old image gives up its deleted record on the hub's word")
     func oldImage() {
         let world = world(Self.kinds[0])
         world.foundSites()
@@ -70,9 +70,7 @@ struct LostHubTests {
         world.require("an open till") { $0.isServing(2) }
         world.mend([2])
         #expect(world.holds(seconds: 15) { !$0.has(key, on: 0) })
-        #expect(world.has(key, on: 2) && !world.isSynced(2))
-        world.followStatus()
         #expect(world.reunites(), "\(world.violations)")
-        #expect(world.stats.disputes == 1 && !world.has(key, on: 2))
+        #expect(!world.has(key, on: 2) && world.nodes[2].rescued == [key])
     }
 }

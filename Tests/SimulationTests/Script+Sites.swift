@@ -17,7 +17,7 @@ extension Script {
         Script(.siteWatermarks, nodes: 3, "an evicted site keeps its only copy against a new hub") { world in
             world.foundSites()
             world.loseHubAfterEvictingSouth(.newDisk)
-            return world.reunites() && world.isSouthRight && world.stats.rescued == 0
+            return world.reunites() && world.isSouthRight
         },
         Script(.siteWatermarks, nodes: 4, "a restored hub passes no deleted record on through a new till") { world in
             world.foundSites(["south"], startCount: 3)

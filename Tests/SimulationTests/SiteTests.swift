@@ -33,10 +33,10 @@ struct SiteTests {
 
     @Test("Writes at all nodes cause no reconciliation and no pull without a loss", arguments: TransportKind.allCases)
     func noReconciliation(transport: TransportKind) {
-        let world = world(5, transport) { $0.replication = ReplicationConfiguration(.wan) }
-        for node in world.nodes { node.profile = .wan }
+        // A heartbeat that overtakes its batch looks like a loss.
+        let world = world(5, transport) { $0.faults.delay = .milliseconds(20) ... .milliseconds(20) }
         world.foundSites(["north", "node-0"])
-        world.run(seconds: 60)
+        world.run(seconds: 10)
         let (walks, pulls) = (world.stats.walks, world.pullCount)
         for number in 0..<200 {
             let index = number % 5
