@@ -46,6 +46,18 @@ struct LostHubTests {
         #expect(world.isSouthRight)
     }
 
+    @Test("A new hub ends its bulk load though no site is synced")
+    func unsyncedSites() {
+        let world = world(Self.kinds[0])
+        world.hasSmallPages = true
+        world.foundSites()
+        for number in 0..<20 { world.play(.create(text: "x"), world.key("\(number)", of: 1 + number % 2), on: 0) }
+        world.discardDatabase(of: 0, for: nil)
+        for index in 1...2 { world.crash(index, downTime: .zero) }
+        world.require("open tills") { $0.isServing(1) && $0.isServing(2) }
+        #expect(world.reunites(), "\(world.violations)")
+    }
+
     @Test("A hub that has followed an evicted site keeps that site's deleted records out")
     func followedSite() {
         let world = world(Self.kinds[0])

@@ -76,10 +76,12 @@ extension ReplicationEngine {
         if case .propose(let proposal) = purpose, let view = table.star.view(of: peer) {
             purpose = .propose(proposal.restricted(to: view))
         }
+        // Each site has rows beyond the last key of another one's load. They would begin the hub's load anew, without end.
+        let mayLoad: Bool = !table.star.showsViews || lifecycle.start.isHalfLoaded
         var plan = ReconciliationPlan(
             purpose: purpose, seniority: lifecycle.copies.seniority,
             donor: led?.namesDonor == true || table.star.isSeparate ? peer.nodeID : nil,
-            mayResume: lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
+            mayResume: mayLoad && lifecycle.isDonor(peer.nodeID) && configuration.uses(.resume),
             asksForEdits: led?.baseline.isComparison == true && configuration.awaitsEdits)
         plan.backfillKey = reconciliations.backfill.key(for: peer.nodeID)
         plan.site = table.star.site(ofReconciliationWith: peer)
