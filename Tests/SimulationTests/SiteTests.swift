@@ -99,6 +99,16 @@ struct SiteTests {
         #expect(world.stats.exchangeBytes - before < 15_000)
     }
 
+    @Test("A site that has agreed on a young identity founds one cluster with sites that have an older one")
+    func founding() {
+        let world = world(6)
+        world.separate(into: ["north", "north", nil, nil, nil])
+        let young = ClusterIdentity(madeAt: .max, key0: 1, key1: 2, stage: .agreed).named(world.nodes[1].clusterName)
+        world.nodes[1].replica = MemoryDatabase(MemoryReplica(nodeID: world.nodes[1].nodeID, cluster: young))
+        world.found(0..<6)
+        #expect(world.reunites(), "\(world.violations)")
+    }
+
     @Test("Two tills of one site do not evict another site", arguments: [true, false])
     func eviction(isGuarded: Bool) {
         let world = world(4) { options in

@@ -159,7 +159,11 @@ extension ReplicationEngine {
         with peer: ReplicationPeer, _ heartbeat: ReplicationMessage.Heartbeat, at now: EngineInstant
     ) -> [Effect] {
         guard let theirs = heartbeat.cluster else { return [] }
-        if own.cluster.givesWay(to: theirs) { return [.adopt(theirs)] }
+        if own.cluster.givesWay(to: theirs) {
+            // Separate sites never meet. So their hub takes the stage too, by a second request, and passes it on. Otherwise
+            // a site that has agreed, and one with an older identity, would take the hub from each other without end.
+            return Array(repeating: .adopt(theirs), count: table.star.showsViews && theirs.stage == .agreed ? 2 : 1)
+        }
         // In a large cluster, this node's next heartbeat may go to other peers.
         return own.cluster.unfounded.map(theirs.givesWay) == true ? [self.heartbeat(for: peer, at: now)] : []
     }
