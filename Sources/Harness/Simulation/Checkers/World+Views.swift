@@ -98,10 +98,12 @@ extension World {
     }
 
     /// Whether a node had enough time to learn what another has. A node that has just started and says that it is
-    /// synced also has what the nodes before it had, unless its donor may have been cut off.
+    /// synced also has what the nodes before it had, unless its donor may have been cut off. The donor of a hub has nothing
+    /// of what other separate sites have written without that hub.
     private func couldKnow(_ node: SimulatedNode, of other: SimulatedNode) -> Bool {
         if hasKnown(other, for: Self.longestIgnorance, at: node) { return true }
-        guard let process = node.process, !node.hasRun(since: ago(Self.longestIgnorance)) else {
+        guard let process = node.process, !node.hasRun(since: ago(Self.longestIgnorance)), node.place?.isHub != true
+        else {
             return false
         }
         return network.hasBeenWhole(since: process.startedAt + (.zero - Self.toldTrouble))
