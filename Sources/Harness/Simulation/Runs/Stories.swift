@@ -1,4 +1,5 @@
 internal import ACSReplicatedData
+internal import ACSStore
 internal import Transport
 
 /// Clients that each follow a few records of their own through some requests, on any nodes. The answers alone tell what all
@@ -135,7 +136,13 @@ struct Stories {
             guard Set(rows.map { $0?.todo.text?.value }).count > 1, let row = rows.compactMap({ $0 }).first else {
                 return
             }
-            let isLost: Bool = story.steps.values.contains { $0.writer.map(world.excuses.lost.contains) == true }
+            // A power cut with `synchronous: normal` may take a site's part from the hub, after the shared part has left.
+            let isTaken: Bool =
+                story.site != nil && world.synchronous == .normal
+                && world.excuses.forgottenKeys[ByteString(story.keys[0])] != nil
+                && story.steps.values.contains { $0.writer == world.reference.nodeID }
+            let isLost: Bool =
+                isTaken || story.steps.values.contains { $0.writer.map(world.excuses.lost.contains) == true }
             let contest: Excuse? = story.keys.compactMap { world.graveyard.contested[ByteString($0)]?.excuse }.first
             world.violate(.batch, "\(story.keys) differ", of: row, unless: isLost ? .partOfBatch : contest)
         }
