@@ -65,6 +65,26 @@ struct SiteTests {
         }
     }
 
+    @Test("A power cut at the hub leaves no site with the shared part of a batch alone")
+    func powerCut() {
+        let world = world(3) { $0.store = .sqlite }
+        world.foundSites()
+        let keys = [world.key("budget", of: 0), "things/stock"]
+        // These writes raise the bound of the hub's clock, so a commit of the next second may leave before its sync.
+        for key in keys { world.commit(.write(write(.create(text: "old"), [key])), on: 0) }
+        func write(_ kind: WriteKind, _ keys: [ByteString]) -> ClientWrite {
+            ClientWrite(key: keys[0], kind: kind, isConditional: false, askedAt: world.now, batch: keys)
+        }
+        world.run(seconds: 0.1)
+        world.nodes[0].setFaults { $0.failedWrites = 1 }
+        world.commit(.write(write(.update(text: "new", completed: nil), keys)), on: 0)
+        world.run(seconds: 0.03)
+        world.end(0, .powerCut)
+        world.nodes[0].setFaults { $0.failedWrites = 0 }
+        #expect(world.reunites(), "\(world.violations)")
+        #expect(keys.map { world.nodes[0].replica.visible($0)?.text?.value } == ["old", "old"])
+    }
+
     @Test("A site's link does not grow with the number of sites", arguments: TransportKind.allCases)
     func links(transport: TransportKind) throws {
         let (alone, twelve) = (selling(1), selling(12))

@@ -32,6 +32,11 @@ package struct EarlySending: Sendable {
             }
     }
 
+    /// Whether each peer gets all of these writes or none. A hub sends each site only its part of a batch.
+    func travelTogether(_ writes: [RecordWrite]) -> Bool {
+        writes.dropFirst().allSatisfy { $0.key.site == writes[0].key.site }
+    }
+
     /// Todos have no conflicts. A forgotten delete would beat the updates that this node acknowledges later.
     func isHarmless(_ write: TodoWrite) -> Bool { write.action != .delete }
 
@@ -54,7 +59,9 @@ extension Transaction {
 
     /// Notes that a client's request has written the local rows from `start` on.
     mutating func noteRows(from start: Int, of writes: [RecordWrite], mode: RecordWrite.Mode, key: IdempotencyKey?) {
-        guard earlySending.areWrittenAgain(writes, mode: mode, key: key) else { return }
+        guard earlySending.areWrittenAgain(writes, mode: mode, key: key), earlySending.travelTogether(writes) else {
+            return
+        }
         changes.earlyCount += changes.local.count - start
     }
 
