@@ -129,6 +129,20 @@ struct SiteTests {
         #expect(world.reunites(), "\(world.violations)")
     }
 
+    @Test("A till that has lost a forwarded change, and cannot ask for it, is not synced after 12 s")
+    func lostBatch() {
+        let world = world(3)
+        world.foundSites()
+        world.network.cut(0, 1)
+        world.network.cut(1, 0)
+        world.write(.create(text: "x"), key: "things/stock", on: 2)
+        world.run(seconds: 1.5)
+        world.network.mend(0, 1, at: world.now)
+        world.run(seconds: 10.5)
+        #expect(!world.has("things/stock", on: 1) && !world.isSynced(1))
+        #expect(world.reunites(), "\(world.violations)")
+    }
+
     @Test("Two tills of one site do not evict another site", arguments: [true, false])
     func eviction(isGuarded: Bool) {
         let world = world(4) { options in

@@ -65,12 +65,16 @@ struct ObstacleWatch: Hashable, Sendable {
     /// Looks for an obstacle; `true`: one has appeared or ended. `gapSince`: since when the peer's stream has had a
     /// gap. `isSilent`: the last heartbeat is so old that it matters. `patience`: how long data may be missing.
     /// `isStoreFailing`: some peer's watch blames the store, so one failed reconciliation is enough.
+    /// `isOnlySource`: no third node brings the peer's data, and no gap shows a loss of what a hub forwards. One
+    /// reconciliation is then enough too, if the peer has not answered it or the store has failed.
     mutating func look(
         knownUntil: EngineInstant, gapSince: EngineInstant?, isSilent: Bool, isStoreFailing: Bool = false,
-        patience: Duration, at now: EngineInstant
+        isOnlySource: Bool = false, patience: Duration, at now: EngineInstant
     ) -> Bool {
         let before = obstacle
         obstacle = current(knownUntil, gapSince, isSilent, isStoreFailing, patience, at: now)
+        let isCutOff: Bool = isOnlySource && isFailing && (lastFailure == .noAnswer || hasStoreFailed)
+        if obstacle == nil, isCutOff, now - knownUntil > patience { obstacle = lastFailure }
         return (before == nil) != (obstacle == nil)
     }
 

@@ -238,13 +238,15 @@ struct PeerTable: Sendable {
         // Heartbeats wait behind a merge, so a slow store makes all peers seem silent.
         let isDeaf: Bool = mergeDelay > configuration.usualDifference / 4
         let patience: Duration = configuration.obstaclePatience
+        let isSeparate: Bool = star.isSeparate
         for peer in peers {
             let isSilent: Bool = isSilent(peer.nodeID, at: now)
             let isNews: Bool? = update(peer.nodeID) {
                 if isSilent, isDeaf { $0.watch.noteFailure(.store, at: now) }
                 return $0.watch.look(
                     knownUntil: ledger[peer.nodeID]?.stay?.knownUntil ?? now, gapSince: streams[peer.nodeID]?.gapSince,
-                    isSilent: isSilent, isStoreFailing: isStoreFailing, patience: patience, at: now)
+                    isSilent: isSilent, isStoreFailing: isStoreFailing, isOnlySource: isSeparate, patience: patience,
+                    at: now)
             }
             guard isNews == true else { continue }
             events.append(self[watch: peer.nodeID].obstacle.map { .obstructed(peer, $0) } ?? .unobstructed(peer))
