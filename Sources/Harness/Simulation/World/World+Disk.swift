@@ -201,6 +201,8 @@ extension World {
         case (.sweep, .swept(let records)): for record in records { checkSweep(of: record, on: node) }
         case (.merge(_, let rows, _), .merged(let outcome)), (.walkMerge(_, let rows, _, _), .merged(let outcome)):
             for (row, isNews) in zip(rows, outcome.isNews) where isNews { spread?.merged(row.todo.key, at: now) }
+            // The conflict that a restarted node has found may be stamped ahead of every clock.
+            for row in rows where Conflict.isKey(row.key) { ledger.noteTime(row.header.latestStamp.time.milliseconds) }
             noteRescues(among: rows, on: node)
             repeats.note(merged: rows, in: node.replica)
         case (_, .failed(let error)): noteFailure(error, of: node.index)
