@@ -19,38 +19,104 @@ package struct GCState: Hashable, Sendable {
         case done
     }
 
+    /// The values that hold references. Each request of a client copies the state some twenty times.
+    private struct Large: Hashable, Sendable {
+        var roster = Roster()
+        var keptNames = KeptNames()
+        var watermark = Watermark()
+        var superseded = VersionVector()
+        var absences = VersionVector()
+        var comparisons = SavedComparisons()
+        var delays = DeleteDelays()
+        var fetchedSites = FetchedSites()
+        var prepared: Watermark?
+        var round: Round?
+        var offlineStarts: OfflineStarts?
+        var offlineWrites = OfflineWrites()
+    }
+
+    private var large: CopyOnWrite<Large> = CopyOnWrite(Large())
+
     /// The replicas that a garbage collection waits for.
-    package var roster = Roster() { didSet { if roster != oldValue { rehash() } } }
+    package var roster: Roster {
+        get { large.value.roster }
+        set {
+            guard newValue != roster else { return }
+            large.value.roster = newValue
+            rehash()
+        }
+    }
     /// Reconciliations do not carry them.
-    package var keptNames = KeptNames()
+    package var keptNames: KeptNames {
+        get { large.value.keptNames }
+        _modify { yield &large.value.keptNames }
+    }
     /// What was collected.
-    package internal(set) var watermark = Watermark() { didSet { rehash() } }
+    package internal(set) var watermark: Watermark {
+        get { large.value.watermark }
+        set {
+            guard newValue != watermark else { return }
+            large.value.watermark = newValue
+            rehash()
+        }
+    }
     /// Covers every create that a delete or a later create has ended. A tombstone does not name the create that it ends.
-    package var superseded = VersionVector()
+    package var superseded: VersionVector {
+        get { large.value.superseded }
+        _modify { yield &large.value.superseded }
+    }
     /// Since when each absent replica is away, by this node's wall clock. A peer takes over the times of replicas that
     /// are new to it.
-    package var absences = VersionVector()
+    package var absences: VersionVector {
+        get { large.value.absences }
+        _modify { yield &large.value.absences }
+    }
     /// The time of the watermark in the last proposal. Creates follow it, since this node may miss the end of that round.
     /// Other nodes ignore this part.
     package internal(set) var proposed = HybridTime.zero
     /// Whether this node has served with a roster that names all replicas. Reconciliations carry neither this nor the next three.
     package internal(set) var hasKnownCluster: Bool = false
     /// What the comparisons of the last process have proved.
-    package internal(set) var comparisons = SavedComparisons()
-    var delays = DeleteDelays()
+    package internal(set) var comparisons: SavedComparisons {
+        get { large.value.comparisons }
+        _modify { yield &large.value.comparisons }
+    }
+    var delays: DeleteDelays {
+        get { large.value.delays }
+        _modify { yield &large.value.delays }
+    }
     /// What the last process knew of the time.
     package var time = SavedTime()
     /// Reconciliations do not carry it.
     package var meeting: Meeting = .unknown
     /// Only the hub of separate sites has any. Reconciliations do not carry them.
-    package internal(set) var fetchedSites = FetchedSites()
+    package internal(set) var fetchedSites: FetchedSites {
+        get { large.value.fetchedSites }
+        _modify { yield &large.value.fetchedSites }
+    }
     /// The watermark of the last proposal, for as long as this replica has all of that round's tombstones.
-    var prepared: Watermark?
+    var prepared: Watermark? {
+        get { large.value.prepared }
+        _modify { yield &large.value.prepared }
+    }
     /// The last round that this node has led.
-    package internal(set) var round: Round?
+    package internal(set) var round: Round? {
+        get { large.value.round }
+        _modify { yield &large.value.round }
+    }
     /// `nil` in a message that has no such list, and in a file that has never had a start to list.
-    package var offlineStarts: OfflineStarts? { didSet { if offlineStarts != oldValue { rehash() } } }
-    var offlineWrites = OfflineWrites()
+    package var offlineStarts: OfflineStarts? {
+        get { large.value.offlineStarts }
+        set {
+            guard newValue != offlineStarts else { return }
+            large.value.offlineStarts = newValue
+            rehash()
+        }
+    }
+    var offlineWrites: OfflineWrites {
+        get { large.value.offlineWrites }
+        _modify { yield &large.value.offlineWrites }
+    }
     /// Whether this process has learnt the watermark of a peer. It is neither stored nor sent.
     package internal(set) var knowsWatermark: Bool = false
     /// Whether the last look has found a tombstone beyond its retention. It is neither stored nor sent.
@@ -114,7 +180,8 @@ package struct GCState: Hashable, Sendable {
 
     /// Whether this part is another in `other`. The answer costs nothing for a copy that has not changed.
     package func differs(from other: Self, in part: Part) -> Bool {
-        switch part {
+        if large.isIdentical(to: other.large), part != .absences, part != .proposed { return false }
+        return switch part {
         case .roster: roster != other.roster || keptNames != other.keptNames
         case .watermark: watermark != other.watermark
         case .superseded: superseded != other.superseded

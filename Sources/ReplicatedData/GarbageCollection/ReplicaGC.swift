@@ -65,7 +65,7 @@ package struct ReplicaGC: Sendable {
 
     /// Notes that the store has written a tombstone, with its number of arrival.
     package mutating func noteTombstone(of kind: RowKey.Kind, arrival: Int64) {
-        state.round?.noteTombstone(of: kind, arrival: arrival)
+        if state.round != nil { state.round?.noteTombstone(of: kind, arrival: arrival) }
     }
 
     /// Notes that a delete or a later create has ended this row.

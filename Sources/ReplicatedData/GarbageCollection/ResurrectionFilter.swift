@@ -27,11 +27,11 @@ package struct ResurrectionFilter: Sendable {
         /// The sender's watermark, unless this replica is known to have it.
         fileprivate let lacked: Watermark?
         /// The same for the rows of each site that one of the watermarks covers.
-        fileprivate var sites: [SiteID: Trust] = [:]
+        fileprivate var sites: [SiteID: Trust]?
 
         /// What holds for this row.
         subscript(key: @autoclosure () -> RowKey) -> Trust {
-            sites.isEmpty ? self : key().site.flatMap { sites[$0] } ?? self
+            sites.flatMap { sites in key().site.flatMap { sites[$0] } } ?? self
         }
 
         /// Whether the rows have come without their sender's state of garbage collection.
@@ -88,9 +88,10 @@ package struct ResurrectionFilter: Sendable {
         precondition(awaited.time >= state.watermark.time, "\(awaited.time) is awaited under \(state.watermark.time)")
         var trust: Trust = trust(in: watermark, for: nil, state)
         guard !watermark.isUnknown else { return trust }
-        for site in awaited.knownSites.union(watermark.knownSites) {
-            trust.sites[site] = self.trust(in: watermark, for: site, state)
+        let sites: [(SiteID, Trust)] = awaited.knownSites.union(watermark.knownSites).map {
+            ($0, self.trust(in: watermark, for: $0, state))
         }
+        if !sites.isEmpty { trust.sites = Dictionary(uniqueKeysWithValues: sites) }
         return trust
     }
 

@@ -119,8 +119,9 @@ struct Rounds: Sendable {
     /// A removal ends any round but the one whose page it was.
     func resume(_ round: Round, _ state: inout GCState) {
         precondition([.collecting, .over].contains(round.stage), "a round that is \(round.stage) has removed a page")
+        var round: Round = round
+        round.base = state.base
         state.round = round
-        state.round?.base = state.base
     }
 
     /// The sites whose tombstones a round collects. It visits the replicas of most, and so gets their rows.

@@ -21,10 +21,8 @@ package struct Watermark: Hashable, Sendable {
     private var rounds = VersionVector()
     /// Covers the collected deletes, and the creates that they ended.
     private(set) var stamps = VersionVector()
-    /// The sites whose rows have the same watermark as the shared ones.
-    private(set) var sites: Set<SiteID> = []
-    /// The earlier watermarks of further sites. That of any other site is empty.
-    private var lagging: [SiteID: Watermark] = [:]
+    /// `nil` unless there are any, so that an ordinary watermark is cheap to copy.
+    private var siteParts: CopyOnWrite<SiteParts>?
     /// See `unknown`.
     private(set) var isUnknown: Bool = false
     /// See `doubted`.
@@ -59,6 +57,7 @@ package struct Watermark: Hashable, Sendable {
     /// Whether a replica with this watermark has applied every delete that `other` stands for.
     package func includes(_ other: Self) -> Bool {
         guard includesRounds(of: other) else { return false }
+        guard other.siteParts != nil else { return true }
         return other.knownSites.allSatisfy { sites.contains($0) || self[$0].includesRounds(of: other[$0]) }
     }
 
@@ -94,9 +93,8 @@ package struct Watermark: Hashable, Sendable {
         }
         self = shared
         joinRounds(of: other)
-        for (site, part) in parts {
-            if part.includesRounds(of: self) { sites.insert(site) } else { lagging[site] = part }
-        }
+        let earlier: [SiteID: Self] = Dictionary(uniqueKeysWithValues: parts.filter { !$1.includesRounds(of: self) })
+        siteParts = SiteParts(sites: Set(all).subtracting(earlier.keys), lagging: earlier).boxed
     }
 
     private mutating func joinRounds(of other: Self) {
@@ -129,13 +127,32 @@ package struct Watermark: Hashable, Sendable {
 
     // MARK: Sites
 
+    private struct SiteParts: Hashable, Sendable {
+        let sites: Set<SiteID>
+        let lagging: [SiteID: Watermark]
+
+        var boxed: CopyOnWrite<Self>? { sites.isEmpty && lagging.isEmpty ? nil : CopyOnWrite(self) }
+    }
+
+    /// The sites whose rows have the same watermark as the shared ones.
+    private(set) var sites: Set<SiteID> {
+        get { siteParts?.value.sites ?? [] }
+        set { siteParts = SiteParts(sites: newValue, lagging: lagging).boxed }
+    }
+
+    /// The earlier watermarks of further sites. That of any other site is empty.
+    private var lagging: [SiteID: Watermark] {
+        get { siteParts?.value.lagging ?? [:] }
+        set { siteParts = SiteParts(sites: sites, lagging: newValue).boxed }
+    }
+
     /// The sites whose watermark is not empty.
     var knownSites: Set<SiteID> { lagging.isEmpty ? sites : sites.union(lagging.keys) }
 
     /// This watermark for the shared rows alone.
     package var shared: Self {
         var watermark: Self = self
-        (watermark.sites, watermark.lagging) = ([], [:])
+        watermark.siteParts = nil
         return watermark
     }
 
@@ -190,10 +207,12 @@ package struct Watermark: Hashable, Sendable {
             return
         }
         sites = try Set(from: &reader)
+        var earlier: [SiteID: Self] = [:]
         for site in try Set<SiteID>(from: &reader).sorted() {
             let time: UInt64 = try reader.integer()
-            try lagging[site, default: Self()].readRounds(from: &reader, time: time)
+            try earlier[site, default: Self()].readRounds(from: &reader, time: time)
         }
+        lagging = earlier
         let time: UInt64 = try reader.integer()
         try readRounds(from: &reader, time: time)
         let isOrdered: Bool = lagging.allSatisfy { !sites.contains($0) && includesRounds(of: $1) }

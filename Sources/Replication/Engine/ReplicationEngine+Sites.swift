@@ -4,7 +4,9 @@ internal import Transport
 /// The hub of separate sites shows each site a view of its rows. See DESIGN.md, "Separate sites".
 extension ReplicationEngine {
     /// Call this before each input, with the summaries of the same moment as that of `noteRows`.
-    package mutating func noteSites(_ summaries: SiteSummaries) { store.sites = summaries }
+    package mutating func noteSites(_ summaries: SiteSummaries) {
+        if table.star.showsViews { store.sites = summaries }
+    }
 
     /// The answer that a reconciliation in this view gets from the store.
     package func vet(_ answer: StoreAnswer, in view: SiteID?) -> StoreAnswer {
