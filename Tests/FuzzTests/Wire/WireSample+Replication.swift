@@ -24,6 +24,7 @@ extension WireSample {
         let others = [
             message("pull", .pull(.init(stream: stream, ranges: [3...5, 9...9]))),
             message("question", .question(asked)), message("answer", .answer(asked)),
+            message("skip", .skip(.init(stream: stream, numbers: 3...5, site: SiteID("north")))),
         ]
         return try rows.map { message("changes-\($0)", .changes(changes($1))) } + others + heartbeats + fragments()
             + [deltas()] + tokens
